@@ -162,6 +162,7 @@ func (e *Engine) planOptions(ctx context.Context, o CheckOptions) plan.Options {
 	}
 	options.State, options.Resolve, options.PartOf = e.machine.Reading().FS, e.reader.Resolve, e.reader.KeyFile
 	if !e.config.Image {
+		options.Remark = func(s *plan.Step) string { return e.loaderNote(ctx, s) }
 		options.LastLogins = undo.Applied{Machine: e.config.Machine}.LastLogins
 	}
 	options.Unremovable = e.reader.Unremovable

@@ -71,6 +71,14 @@ func (e *Engine) unloaded(ctx context.Context, s *plan.Step) []drift.Reason {
 	return e.reader.Unloaded(ctx, &s.Resource, changesContent(s))
 }
 
+// loaderNote says if the apply will load the new content of a step's file.
+func (e *Engine) loaderNote(ctx context.Context, s *plan.Step) string {
+	if !changesContent(s) {
+		return ""
+	}
+	return e.reader.LoaderNote(ctx, &s.Resource)
+}
+
 // changesContent reports whether a step acts, and changes more than the mode or the ownership.
 func changesContent(s *plan.Step) bool {
 	if !s.Acts() {

@@ -17,7 +17,7 @@ const startedEarly = "its package started it before the actions that precede its
 // hasStartedEarly reports whether a package has started a service that the plan starts only after
 // further changes. now is its step as it is just before the action.
 func (r *run) hasStartedEarly(now *plan.Step) bool {
-	if !now.IsUnit() || !r.startsStopped(now.Resource.ID) || !isRestartable(now) {
+	if r.pass.isLoadingLate || !now.IsUnit() || !r.startsStopped(now.Resource.ID) || !isRestartable(now) {
 		return false
 	}
 

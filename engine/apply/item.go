@@ -78,11 +78,15 @@ func (r *run) recheck(members []*member) {
 	}
 }
 
-// remainingInputs returns what later steps of the pass will still change of a step's inputs.
+// remainingInputs returns what later steps of the pass will still change of a step's inputs. It
+// leaves the implied ones to loadLateInputs.
 func (r *run) remainingInputs(s *plan.Step) drift.Changing {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.pass.changes.Remaining(s, func(other *plan.Step) bool { return r.pass.done[other] })
+
+	remaining := r.pass.changes.Remaining(s, func(other *plan.Step) bool { return r.pass.done[other] })
+	remaining.Inputs = withoutImplied(s, remaining.Inputs)
+	return remaining
 }
 
 // compare takes what a member's resource is like just before its action. ours reports whether this run may have changed it.

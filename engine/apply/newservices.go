@@ -41,7 +41,7 @@ func (r *run) loads() readers.Loads {
 // is just before the action.
 func (r *run) noteStart(m *member, now *plan.Step) {
 	id := now.Resource.ID
-	isNew := now.IsUnit() && r.startsStopped(id) && !r.isRestarted(id)
+	isNew := now.IsUnit() && r.startsStopped(id) && !r.isRestarted(id) && !r.pass.isLoadingLate
 	if !isNew || !isRestartable(now) || r.loads() == nil {
 		return
 	}
@@ -156,8 +156,15 @@ func (r *run) addRestart(service newService) *plan.Group {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 
-	step := *service.planned
-	item := r.items[service.index]
+	step := r.addItem(service.planned, service.index)
+	r.newServices[step.Resource.ID] = newService{planned: step, now: service.now, index: r.pass.index[step], isRestarted: true}
+	return &plan.Group{Steps: []*plan.Step{step}}
+}
+
+// addItem repeats the item with an index, and returns a copy of its step. The caller holds mu.
+func (r *run) addItem(planned *plan.Step, of int) *plan.Step {
+	step := *planned
+	item := r.items[of]
 	item.Pass = r.pass.number
 	item.Note = ""
 	item.Result = nil
@@ -165,9 +172,8 @@ func (r *run) addRestart(service newService) *plan.Group {
 	index := len(r.items)
 	r.items = append(r.items, item)
 	r.pass.index[&step] = index
-	r.newServices[step.Resource.ID] = newService{planned: &step, now: service.now, index: index, isRestarted: true}
 
 	record := journal.Plan{Pass: item.Pass, PlanHash: r.pass.hash, First: index, Items: []drift.Item{item}}
 	_ = r.journal.Plan(record) // if it cannot be written, the intent fails too
-	return &plan.Group{Steps: []*plan.Step{&step}}
+	return &step
 }

@@ -20,6 +20,8 @@ type readingHand struct {
 	isDue bool
 }
 
+func (h *readingHand) HasDueInput(context.Context, *drift.Resource) bool { return false }
+
 func (h *readingHand) Loads() readers.Loads { return h }
 func (h *readingHand) LookAhead()           {}
 

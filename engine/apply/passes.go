@@ -31,6 +31,8 @@ type pass struct {
 	// recorded is closed when the journal has the plan of the pass. If it could not be written, the next record fails too.
 	recorded chan struct{}
 	again    secondStarts
+	// isLoadingLate is set once loadLateInputs has begun.
+	isLoadingLate bool
 }
 
 // passes goes over the host until this run can do nothing more, and returns the last plan.
@@ -133,6 +135,7 @@ func (r *run) runPass(p *plan.Plan, todo []*plan.Step, number int) {
 	}
 	r.startAgain()
 	r.restartNewServices(nil)
+	r.loadLateInputs()
 }
 
 // inTurn executes groups one after another. While the units of a group prove that they keep running, the next groups go on, except those

@@ -159,6 +159,21 @@ func (w *Writer) markLoadsDue(ctx context.Context, changes []*change) error {
 	return nil
 }
 
+// loadChanges puts the changes into effect that would otherwise wait for a boot.
+func (w *Writer) loadChanges(ctx context.Context, changes []*change) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, c := range changes {
+		if c.err != nil || !w.hasOwnKernel() {
+			continue
+		}
+		note := w.readers.Load(ctx, path.Clean(c.Target))
+		if note != "" {
+			c.addNote(note)
+		}
+	}
+}
+
 // accessChange is the new mode and ownership of a path whose content stays. An id of files.Unchanged stays too.
 type accessChange struct {
 	files.Owner

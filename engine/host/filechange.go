@@ -120,6 +120,7 @@ func (w *Writer) changeFiles(ctx context.Context, changes []*change) {
 	if len(waiting) > 0 {
 		w.makeChanges(ctx, batch, waiting)
 	}
+	w.loadChanges(ctx, changes)
 }
 
 // makeChanges has staged changes happen, and records them.

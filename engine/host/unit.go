@@ -73,6 +73,8 @@ type UnitJob struct {
 	Kind UnitJobKind
 	// Query has the inputs of a unit that starts or reloads.
 	Query UnitQuery
+	// IsRepaired is set if the apply has changed a file that the unit reads without listing it.
+	IsRepaired bool
 }
 
 // UnitJobKind is what a job does.
@@ -181,6 +183,9 @@ type UnitState struct {
 	PartsDown []string `json:"parts_down,omitempty"`
 	// Inputs are paths and resource ids. The path to which a link leads comes right behind the link.
 	Inputs []string `json:"inputs"`
+	// ImpliedReloads and ImpliedRestarts are the paths that are inputs without being listed.
+	ImpliedReloads  []string `json:"implied_reloads,omitempty"`
+	ImpliedRestarts []string `json:"implied_restarts,omitempty"`
 	// Freshness is fresh, stale, outdated, unknown or not-running. An outdated unit becomes fresh by a reload.
 	Freshness     string   `json:"freshness"`
 	StaleInputs   []string `json:"stale_inputs"`

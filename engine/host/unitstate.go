@@ -93,6 +93,9 @@ func (r *Reader) unit(ctx context.Context, q unitRequest) (unitReply, error) {
 		// Otherwise two resources would manage the same unit.
 		err = fault.New(fault.Invalid, "%s is an alias of %s, which %s declares: declare that one only", q.Name, s.AliasOf, other.ID)
 	}
+	if err == nil {
+		r.addImplied(ctx, res, &s)
+	}
 	declared := func(name string) bool { return r.resources[res.Type+":"+name] != nil }
 	s.UndeclaredTriggers, s.PartsDown = slices.DeleteFunc(slices.Clone(s.TriggeredBy), declared), slices.DeleteFunc(s.PartsDown, declared)
 	fillNil(&s.TriggeredBy, &s.Inputs, &s.StaleInputs)
@@ -258,16 +261,21 @@ func (w *Writer) runJobs(ctx context.Context, jobs []*change) {
 		defer w.r.cfg.Units.Forget()
 		wanted := make([]UnitJob, len(jobs))
 		marks := make([]unitlog.Mark, len(jobs))
+		succeeded := make([]func(), len(jobs))
 		for i, c := range jobs {
 			wanted[i] = UnitJob{Name: c.Target, Kind: unitJobs[c.Name]}
 			marks[i] = unitlog.MarkErrorLog(c.Target)
 			if res := w.r.resources[c.Resource]; res != nil && wanted[i].Kind != StopUnit {
 				wanted[i].Query, _ = w.r.unitQuery(res) // observing the unit needed it too
+				succeeded[i] = w.beginLoad(ctx, res, &wanted[i])
 			}
 		}
 		began := time.Now()
 		for i, err := range w.cfg.Units.Run(ctx, wanted) {
 			jobs[i].err = w.withUnitLog(ctx, err, wanted[i], began, marks[i])
+			if err == nil && succeeded[i] != nil {
+				succeeded[i]()
+			}
 		}
 	})
 }

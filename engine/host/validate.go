@@ -98,12 +98,18 @@ func (r *Reader) Unloaded(ctx context.Context, res *drift.Resource, willChange b
 		cron.TableWarnings(cronHost{liveReader{r}}, res, !willChange))
 }
 
+// LoaderNote returns what a plan says about the loading of a resource's new content, or "".
+func (r *Reader) LoaderNote(ctx context.Context, res *drift.Resource) string {
+	return r.readers.LoaderNote(ctx, res)
+}
+
 // ForgetLoaded drops the records of the changes that services have loaded by now, and records what programs have against them.
 func (w *Writer) ForgetLoaded(ctx context.Context) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.r.CloseFolders()
 	w.r.cfg.Accounts.Forget()
+	w.readers.LoadAgain(ctx)
 	return errors.Join(w.readers.ForgetLoaded(ctx), w.readers.RecordComplaints(ctx))
 }
 

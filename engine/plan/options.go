@@ -91,6 +91,8 @@ type Options struct {
 	PartOf func(*drift.Resource) string
 	// Warnings returns what the report should say about an observed resource besides its plugin's decision. It may be nil.
 	Warnings func(*Step) []drift.Reason
+	// Remark returns a note about what else the action of a step does, or "". It may be nil.
+	Remark func(*Step) string
 	// Doubts is called once for each plan. Its result returns the warnings that take a look at the rest of the host. It may be nil.
 	Doubts func() func(res *drift.Resource, verb drift.Verb) []drift.Reason
 	// Accepted turns some problems into notes.

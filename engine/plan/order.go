@@ -24,7 +24,7 @@ func order(steps []*Step, target *Target) []*Step {
 	mounts := slices.DeleteFunc(slices.Clone(steps), func(s *Step) bool { return s.footprint.mount == "" })
 	for _, s := range steps {
 		if s.Acts() && (slices.Contains([]drift.Verb{drift.Start, drift.Enable, drift.Remove, drift.Run}, s.Decision.Verb) || isAccount(s.footprint.kind) || s.isLiveState()) {
-			q.putBehind(s, append(ending.definedBy(s), changes.changersOf(s)...))
+			q.putBehind(s, append(ending.definedBy(s), q.awaited(s, changes, steps)...))
 			q.orderBehind(s, slices.Concat(mountsBefore(s, mounts), stopsBefore(s, steps)))
 		}
 	}
@@ -107,6 +107,11 @@ func (q *queue) reliesOn(s, earlier *Step) bool {
 	if !s.Acts() || earlier.Decision == nil || !s.mayNeed(earlier) {
 		return false
 	}
+	return q.hasRoleOf(s, earlier)
+}
+
+// hasRoleOf reports whether s has the role of another step, or requires it.
+func (q *queue) hasRoleOf(s, earlier *Step) bool {
 	roles, known := q.roles[s.Resource.Role]
 	if !known {
 		roles = append([]string{s.Resource.Role, BaseRole}, q.target.Required(s.Resource.Role)...)

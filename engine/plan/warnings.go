@@ -17,6 +17,10 @@ func (o *Options) addWarnings(steps []*Step) {
 		doubts = o.Doubts()
 	}
 	for _, s := range steps {
+		if o.Remark != nil {
+			s.remark(o.Remark(s))
+		}
+
 		var warnings []drift.Reason
 		if o.Warnings != nil {
 			warnings = o.Warnings(s)

@@ -5,13 +5,15 @@ import (
 	"encoding/json"
 	"fmt"
 	"path"
+	"slices"
 	"strings"
 
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/services"
 )
 
 // readAgain lets a unit restart or reload with the restored files and package versions: of the inputs that the unit listed, it keeps those that the catalog restores.
-// It reports whether there are any.
+// It reports whether there are any, or the unit may have one that needs no listing.
 func readAgain(resources []map[string]any, t *thing, restored map[string]bool) bool {
 	if t.Kind != drift.Unit {
 		return false
@@ -20,6 +22,9 @@ func readAgain(resources []map[string]any, t *thing, restored map[string]bool) b
 	for _, r := range resources {
 		if r["type"] != "systemd_unit" || r["name"] != t.Name || r["state"] != "started" {
 			continue
+		}
+		if !t.tookRestarts() {
+			r["restart_on"] = []string{}
 		}
 		inputs := map[string][]string{}
 		for _, other := range resources {
@@ -36,11 +41,28 @@ func readAgain(resources []map[string]any, t *thing, restored map[string]bool) b
 				inputs[fields[name]] = append(inputs[fields[name]], "package:"+name)
 			}
 		}
+		found = t.resource().Text("state") == "started" && isKnownReader(t.Name, restored)
 		for field, ids := range inputs {
 			r[field], found = ids, true
 		}
 	}
 	return found
+}
+
+// isKnownReader reports whether one of some paths can belong to the configuration of a unit.
+func isKnownReader(unit string, paths map[string]bool) bool {
+	for p := range paths {
+		if slices.ContainsFunc(services.Readers(p), func(s services.Service) bool { return s.RunsIn(unit) }) {
+			return true
+		}
+	}
+	return false
+}
+
+// tookRestarts reports whether a unit's declaration let gyrum restart it for a file that it did not list.
+func (t *thing) tookRestarts() bool {
+	unit := t.resource()
+	return unit.Text("state") == "started" && unit.Field("restart_on") == nil && unit.Field("reload_on") == nil
 }
 
 // inputs returns the ids, paths and package names that a unit listed, each with the field that has it. What only an earlier run listed counts too: a manifest that

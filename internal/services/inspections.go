@@ -37,17 +37,17 @@ func inspectedRows() []Service {
 		Name: "systemd-tmpfiles", Program: "/bin/systemd-tmpfiles",
 		WhyNoUnit:  runsAtBoot,
 		Paths:      []string{"/etc/tmpfiles.d/*.conf", "/usr/lib/tmpfiles.d/*.conf"},
-		Inspection: tmpfilesInspection,
+		Inspection: tmpfilesInspection, Loader: tmpfilesLoader,
 	}, {
 		Name: "systemd-sysusers", Program: "/bin/systemd-sysusers",
 		WhyNoUnit:  "the program keeps nothing in memory, and reads all files at its next run",
 		Paths:      []string{"/etc/sysusers.d/*.conf", "/usr/lib/sysusers.d/*.conf"},
 		Inspection: sysusersInspection,
 	}, {
-		Name: "systemd-sysctl", Program: "/lib/systemd/systemd-sysctl",
+		Name: Sysctl, Program: "/lib/systemd/systemd-sysctl",
 		WhyNoUnit:  runsAtBoot,
 		Paths:      []string{"/etc/sysctl.d/*.conf", "/etc/sysctl.conf"},
-		Inspection: sysctlInspection,
+		Inspection: sysctlInspection, Loader: sysctlLoader,
 	}, {
 		Name: "cron", Program: "/usr/sbin/cron",
 		WhyNoUnit:  "cron notices a changed table automatically",
@@ -55,12 +55,17 @@ func inspectedRows() []Service {
 		Inspection: cronInspection, withoutProgram: `crontab() { true; }; inspect "$@"`,
 	}}
 	for _, name := range []string{"journald", "logind", "networkd", "resolved", "timesyncd"} {
-		rows = append(rows, Service{
+		row := Service{
 			Name: "systemd-" + name, Program: "/lib/systemd/systemd-" + name,
 			Unit: "systemd-" + name + ".service", Load: Restart,
 			Paths: ownFiles(name), Main: ownFiles(name),
 			Inspection: "name=" + name + "\n" + daemonInspection,
-		})
+		}
+		if name == "networkd" {
+			row.IsVital = true
+			row.SkippedByReload = "echo networkd.conf"
+		}
+		rows = append(rows, row)
 	}
 	for i := range rows {
 		row := &rows[i]
@@ -168,6 +173,7 @@ test -e "$work/tested" || { rm "$work/log"; exit 0; }
 // daemonInspection runs a daemon without privileges until it complains about a last drop-in, which shows that it has read all others.
 const daemonInspection = `last=/etc/systemd/$name.conf.d/~last.conf
 mkdir -p "${last%/*}" && echo Last=1 >"$last" && chmod -R a+rX "/etc/systemd/$name".conf* && : >"$work/log" || exit
+test $name != networkd || install -d -o 65534 /run/systemd/netif /run/systemd/netif/links /run/systemd/netif/leases
 SYSTEMD_LOG_TARGET=console setpriv --reuid=65534 --regid=65534 --clear-groups "/lib/systemd/systemd-$name" >"$work/log" 2>&1 &
 until grep -qE '~last.conf|Invalid section header|Failed to parse file' "$work/log"; do
 	test -z "$ended" || { echo "systemd-$name ended before it read its configuration: $(tail -n 1 "$work/log")"; rm "$work/log"; exit 1; }

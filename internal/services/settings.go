@@ -30,7 +30,7 @@ func lastValues(text string) map[string]string {
 
 // bindDynamicZone finds the zones that have $file, and asks whether one takes updates. BIND keeps these in a journal, which no longer fits
 // after the file has changed, and writes them to the file when it stops.
-const bindDynamicZone = `named-checkconf -p | file=$file awk -F'"' '
+const bindDynamicZone = `$removed || named-checkconf -p | file=$file awk -F'"' '
 	/^\t*directory / { directory = $2 }
 	/^view / { view = $2 }
 	/^\t*zone / { zone = $2 }

@@ -13,11 +13,14 @@ const (
 	SSHD     = "sshd"
 	Fstab    = "fstab"
 	AppArmor = "AppArmor"
+	Sysctl   = "systemd-sysctl"
 )
 
 // loadsProfiles matches the commands that load or unload a profile of AppArmor.
 var loadsProfiles = lazy.Regexp(`\baa-(enforce|complain|disable)\b|` +
 	`\bapparmor_parser\b[^;&|\n]*\s(-[A-Za-z]*[arR][A-Za-z]*|--add|--replace|--reload|--remove)\b`)
+
+var loadsNetworks = lazy.Regexp(`\bnetworkctl\b[^;&|\n]*\sreload\b`)
 
 // All returns the rows of the table. The caller must not modify them.
 func All() []Service { return table() }
@@ -27,6 +30,9 @@ var table = sync.OnceValue(func() []Service {
 })
 
 func systemRows() []Service {
+	networks := []string{"/etc/systemd/network/*.network", "/etc/systemd/network/*.network.d/*.conf",
+		"/etc/systemd/network/*.netdev", "/etc/systemd/network/*.netdev.d/*.conf"}
+
 	return []Service{{
 		Name: SSHD, Package: "openssh-server", Program: "/usr/sbin/sshd",
 		Unit: "ssh.service", Aliases: []string{"sshd.service"}, Load: Reload, RestartPaths: []string{"/etc/default/ssh"},
@@ -83,11 +89,17 @@ func systemRows() []Service {
 		Includes:  []string{"include"},
 	}, {
 		Name: "netfilter-persistent", Package: "netfilter-persistent", Program: "/usr/sbin/netfilter-persistent",
-		Unit: "netfilter-persistent.service", Aliases: []string{"iptables.service", "ip6tables.service"}, Load: Restart,
+		Unit: "netfilter-persistent.service", Aliases: []string{"iptables.service", "ip6tables.service"}, Load: Restart, IsVital: true,
 		Paths: []string{"/etc/iptables/rules.v[46]"},
 		Main:  []string{"/etc/iptables/rules.v[46]"},
 		Test: "{ test ! -e /etc/iptables/rules.v4 || iptables-restore --test /etc/iptables/rules.v4; } && " +
 			"{ test ! -e /etc/iptables/rules.v6 || ip6tables-restore --test /etc/iptables/rules.v6; }",
+	}, {
+		// udev reads the .link files of that directory.
+		Name: "systemd-networkd's networks", Program: "/lib/systemd/systemd-networkd",
+		Unit: "systemd-networkd.service", Load: Reload, LoadCommands: loadsNetworks, IsVital: true,
+		Paths: networks,
+		Main:  networks, OnlyIncludes: true,
 	}, {
 		// No program can test this file. The engine mounts each new entry where nothing else sees it.
 		Name: Fstab, Package: "mount", Program: "/bin/mount",
@@ -181,7 +193,7 @@ func dataRows() []Service {
 		Worker: "config",
 	}, {
 		Name: "MariaDB", Package: "mariadb-server", Program: "/usr/sbin/mariadbd",
-		Unit: "mariadb.service", Aliases: []string{"mysql.service", "mysqld.service"}, Load: Restart,
+		Unit: "mariadb.service", Aliases: []string{"mysql.service", "mysqld.service"}, Load: Restart, IsVital: true,
 		Paths:    []string{"/etc/mysql"},
 		Unloaded: []string{"/etc/mysql/debian*", "/etc/mysql/*/*client*.cnf", "/etc/mysql/conf.d/mysql.cnf", "/etc/mysql/conf.d/mysqldump.cnf"},
 		Main:     []string{"/etc/mysql/my.cnf"},
@@ -191,7 +203,7 @@ func dataRows() []Service {
 			"mysqlcheck", "mariadb-check", "mysqlimport", "mariadb-import", "mysqlbinlog", "mariadb-binlog", "mariabackup", "mariadb-backup", "xtrabackup"},
 	}, {
 		Name: "PostgreSQL {1}/{2}", Package: "postgresql-{1}", Program: "/usr/lib/postgresql/{1}/bin/postgres", Instances: "/etc/postgresql/*/*",
-		Unit: "postgresql@{1}-{2}.service", Aliases: []string{"postgresql.service"}, Load: Reload,
+		Unit: "postgresql@{1}-{2}.service", Aliases: []string{"postgresql.service"}, Load: Reload, IsVital: true,
 		RestartPaths: []string{"/etc/postgresql/{1}/{2}/postgresql.conf", "/etc/postgresql/{1}/{2}/conf.d"},
 		Paths:        []string{"/etc/postgresql/{1}/{2}"},
 		Unloaded:     []string{"/etc/postgresql/{1}/{2}/start.conf", "/etc/postgresql/{1}/{2}/pg_ctl.conf"},
@@ -202,7 +214,7 @@ func dataRows() []Service {
 		StartSettings: "/usr/lib/postgresql/{1}/bin/postgres --describe-config | awk '$2 == \"postmaster\"'",
 	}, {
 		Name: "Redis", Package: "redis-server", Program: "/usr/bin/redis-server",
-		Unit: "redis-server.service", Aliases: []string{"redis.service"}, Load: Restart,
+		Unit: "redis-server.service", Aliases: []string{"redis.service"}, Load: Restart, IsVital: true,
 		Paths:    []string{"/etc/redis"},
 		Unloaded: []string{"/etc/redis/sentinel.conf"},
 		Main:     []string{"/etc/redis/redis.conf"},

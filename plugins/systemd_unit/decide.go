@@ -113,6 +113,10 @@ func listed(inputs []string) string {
 func (u unit) canReadAgain(input string) bool {
 	isInput := func(id guest.Value) bool { return id.Text() == input }
 
+	if slices.ContainsFunc(u.Get("implied_reloads").Items(), isInput) {
+		return true
+	}
+
 	inputs := u.Get("inputs").Items()
 	if at := slices.IndexFunc(inputs, isInput); at > 0 && strings.HasPrefix(input, "/") {
 		input = inputs[at-1].Text() // a link in reload_on leads to it

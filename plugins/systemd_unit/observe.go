@@ -5,6 +5,8 @@
 package systemdunit
 
 import (
+	"slices"
+
 	"gyrum.ai/plugins/guest"
 	"gyrum.ai/plugins/guest/read"
 )
@@ -25,7 +27,7 @@ func Observe(h read.Host, declared guest.Value) guest.Observation {
 		PackageMayStart: declared.GetText("state") == "stopped" || disabled(declared),
 	}
 	// A unit that does not run also depends on these files, because it will start with them.
-	o.Inputs = append(u.Inputs(), fileNames(name)...)
+	o.Inputs = slices.Concat(u.Inputs(), u.ImpliedReloads(), u.ImpliedRestarts(), fileNames(name))
 	if declared.Has("unit_file") {
 		o.Inputs = append(o.Inputs, declared.GetText("unit_file"))
 	}

@@ -8,6 +8,7 @@ import (
 
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/services"
 )
 
 // common are folders in which the files of many programs lie side by side.
@@ -23,6 +24,12 @@ func named(inputs []string, id string) bool {
 		_, part, _ := strings.Cut(id, ":")
 		return in == id || strings.HasPrefix("file:"+part, in+"#") || catalog.IsPattern(in) && catalog.Meets(catalog.Pattern(in), id)
 	})
+}
+
+// reloadsFor reports whether a unit is reloaded for a file without listing it.
+func (d *declared) reloadsFor(file *declared) bool {
+	reloads := func(s services.Service) bool { return s.RunsIn(d.Name) && s.LeastLoadOf(file.Path) == services.Reload }
+	return d.traits.OwnsA(drift.Unit) && d.State == "started" && slices.ContainsFunc(services.Readers(file.Path), reloads)
 }
 
 // unlisted reports files that lie beside the inputs of a unit and that neither a unit nor a command reads. Most such files were
@@ -47,7 +54,8 @@ func (l *linter) unlisted(all []*declared) {
 	}
 	for _, f := range files {
 		reads := func(d *declared) bool {
-			return named(d.inputs(), f.ID) || named(d.RunOn, f.ID) || len(d.inputs()) > 0 && (f.defines(d.Name) || slices.Contains(environmentFiles(d, all), f.Path))
+			return named(d.inputs(), f.ID) || named(d.RunOn, f.ID) || d.reloadsFor(f) ||
+				len(d.inputs()) > 0 && (f.defines(d.Name) || slices.Contains(environmentFiles(d, all), f.Path))
 		}
 		if unit := beside[path.Dir(f.Path)]; unit != nil && !slices.ContainsFunc(all, reads) && !l.allows(f, RuleInputs) {
 			l.warn(f.Pos, RuleInputs, fmt.Sprintf("%s is next to inputs of %s but is not an input", f.ID, unit.ID),

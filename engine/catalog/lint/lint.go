@@ -105,8 +105,8 @@ func Rules() []catalog.Rule {
 				"host."},
 		catalog.Rule{ID: RuleInputs, Title: "files beside a unit's inputs are inputs too",
 			Doc: "A unit's inputs are the resources in its restart_on and reload_on. This file is in the same directory as an input, so the " +
-				"service probably reads it too. If the file is not listed, the service keeps its old configuration when the file changes, " +
-				"and no check notices. Add the file to one of the two lists, or list a pattern such as file:/etc/nginx/**, which covers a " +
+				"service probably reads it too. A unit with such a list is restarted only for what it lists, and is not known to " +
+				"reload this file. Add the file to one of the two lists, or list a pattern such as file:/etc/nginx/**, which covers a " +
 				"whole directory, including future files."},
 		catalog.Rule{ID: RulePattern, Title: "patterns match something",
 			Doc: "A pattern in restart_on, reload_on or run_on must match a resource on at least one host. A pattern with a typo, such " +

@@ -560,18 +560,18 @@ func TestAddRolesKeepsJSON(t *testing.T) {
 func TestFilesBesideInputs(t *testing.T) {
 	const unit = "  - {type: systemd_unit, name: nginx.service, state: started, %s}\n"
 	for inputs, want := range map[string][]string{
-		`reload_on: ["file:/etc/nginx/a"]`:                                    {"host-roles/r.yaml:6:5 unlisted-input"},
-		`reload_on: ["file:/etc/nginx/**"]`:                                   nil,
-		`restart_on: ["file:/etc/nginx/a", "file:/etc/nginx/b"]`:              nil,
-		`restart_on: ["file:/etc/default/nginx"]`:                             nil,
-		`restart_on: ["file:/etc/nginx/a"], reload_on: ["file:/etc/nginx/*"]`: nil,
-		`restart_on: ["file:/etc/nginx/a"]}
-  - {type: systemd_unit, name: other.service, state: started, reload_on: ["file:/etc/nginx/a"]`: {"host-roles/r.yaml:6:5 unlisted-input"}, // once
-		`restart_on: ["file:/etc/nginx/a"]}
-  - {type: command, id: command:b, run: b, run_on: ["file:/etc/nginx/b"]`: nil,
+		`reload_on: ["file:/etc/app/a"]`:                                  {"host-roles/r.yaml:6:5 unlisted-input"},
+		`reload_on: ["file:/etc/app/**"]`:                                 nil,
+		`restart_on: ["file:/etc/app/a", "file:/etc/app/b"]`:              nil,
+		`restart_on: ["file:/etc/default/nginx"]`:                         nil,
+		`restart_on: ["file:/etc/app/a"], reload_on: ["file:/etc/app/*"]`: nil,
+		`restart_on: ["file:/etc/app/a"]}
+  - {type: systemd_unit, name: other.service, state: started, reload_on: ["file:/etc/app/a"]`: {"host-roles/r.yaml:6:5 unlisted-input"}, // once
+		`restart_on: ["file:/etc/app/a"]}
+  - {type: command, id: command:b, run: b, run_on: ["file:/etc/app/b"]`: nil,
 	} {
 		dir := tree(t, t.TempDir(), map[string]string{"hosts/t.yaml": "name: t\nroles: [r]\n", "host-roles/r.yaml": "role: r\nversion: 1\nresources:\n" +
-			"  - {type: package, name: nginx}\n  - {type: file, path: /etc/nginx/a, content: a}\n  - {type: file, path: /etc/nginx/b, content: b}\n" +
+			"  - {type: package, name: nginx}\n  - {type: file, path: /etc/app/a, content: a}\n  - {type: file, path: /etc/app/b, content: b}\n" +
 			"  - {type: file, path: /etc/default/nginx, content: c}\n  - {type: file, path: /etc/default/other, content: d}\n" + fmt.Sprintf(unit, inputs)})
 		if got := judge(t, dir, ""); !slices.Equal(got, want) {
 			t.Errorf("%s: %q, want %q", inputs, got, want)
@@ -647,5 +647,21 @@ func TestAPlaceholderInASourceWithoutValues(t *testing.T) {
 		"host-roles/r.yaml": "role: r\nversion: 1\nresources:\n  - {type: file, path: /srv/a, source: a}\n"})
 	if got, want := judge(t, dir, ""), []string{"host-roles/r.yaml:4:5 placeholder"}; !slices.Equal(got, want) {
 		t.Errorf("%q, want %q", got, want)
+	}
+}
+
+func TestAFileThatItsUnitReloadsNeedsNoListing(t *testing.T) {
+	dir := tree(t, t.TempDir(), map[string]string{"hosts/t.yaml": "name: t\nroles: [r]\n", "host-roles/r.yaml": `role: r
+version: 1
+resources:
+  - {type: package, name: nginx}
+  - {type: file, path: /etc/nginx/conf.d/a.conf, content: a}
+  - {type: file, path: /etc/nginx/conf.d/b.conf, content: b}
+  - {type: systemd_unit, name: nginx.service, state: started, reload_on: ["file:/etc/nginx/conf.d/a.conf"]}
+`})
+
+	got := judge(t, dir, "")
+	if len(got) > 0 {
+		t.Errorf("lint demands the listing: %q", got)
 	}
 }

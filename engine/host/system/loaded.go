@@ -6,6 +6,7 @@ import (
 	"context"
 
 	"gyrum.ai/engine/host/systemd"
+	"gyrum.ai/engine/internal/effect/readers"
 )
 
 // ConfigurationLoaded passes the question on to systemd.
@@ -24,4 +25,19 @@ func (l loggedUnits) StartedAt(ctx context.Context, unit string) (int64, error) 
 		return 0, nil
 	}
 	return units.StartedAt(ctx, unit)
+}
+
+// FactsOf passes the question on to systemd.
+func (l loggedUnits) FactsOf(ctx context.Context, unit string) (readers.UnitFacts, error) {
+	units, ok := l.Units.(*systemd.Units)
+	if !ok {
+		return readers.UnitFacts{}, nil
+	}
+	return units.FactsOf(ctx, unit)
+}
+
+// SeemsVital passes the question on to systemd.
+func (l loggedUnits) SeemsVital(ctx context.Context, unit string) bool {
+	units, ok := l.Units.(*systemd.Units)
+	return !ok || units.SeemsVital(ctx, unit)
 }

@@ -53,6 +53,8 @@ func decode(u property) Properties {
 
 		activeExit:   nanoseconds(u("ActiveExitTimestamp")),
 		restartDelay: time.Duration(nanoseconds(u("RestartUSec"))),
+		controlGroup: get[string](u, "ControlGroup"),
+		delegates:    get[bool](u, "Delegate"),
 		mayRestart:   !slices.Contains([]string{"", "no"}, get[string](u, "Restart")),
 	}
 }

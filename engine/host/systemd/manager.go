@@ -104,6 +104,9 @@ type Properties struct {
 	mayRestart bool
 	// before has the units that are ordered after this one.
 	before []string
+	// controlGroup is the path of its cgroup. delegates is set if it may manage the groups below.
+	controlGroup string
+	delegates    bool
 }
 
 // readsEarlier reports whether other processes of a service can have read its files before the one that systemd calls the main process.

@@ -57,6 +57,18 @@ func (s Service) Images(read Read) (images []Service) {
 	return images
 }
 
+// EnvironmentFiles returns the files whose variables Podman gives to the container of a unit, which
+// is the service or one of its instances.
+func (s Service) EnvironmentFiles(unit string) (files []string) {
+	command := s.Settings.Expand(unit).Words("Service", "ExecStart")
+	for i := 1; i < len(command); i++ {
+		if command[i-1] == "--env-file" {
+			files = append(files, path.Clean(command[i]))
+		}
+	}
+	return files
+}
+
 // DropIns returns the patterns for the drop-ins of the service's quadlet.
 func (s Service) DropIns() (patterns []string) {
 	for _, dir := range append(systemdpath.QuadletDirs(), path.Dir(s.Source)) {

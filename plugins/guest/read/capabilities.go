@@ -1495,6 +1495,12 @@ func (u Unit) PartsDown() []string { return u.Value.Get("parts_down").Texts() }
 // Inputs are paths and resource ids. The path to which a link leads comes right behind the link.
 func (u Unit) Inputs() []string { return u.Value.Get("inputs").Texts() }
 
+// ImpliedReloads and ImpliedRestarts are the paths that are inputs without being listed.
+func (u Unit) ImpliedReloads() []string { return u.Value.Get("implied_reloads").Texts() }
+
+// ImpliedRestarts returns the member implied_restarts of the reply.
+func (u Unit) ImpliedRestarts() []string { return u.Value.Get("implied_restarts").Texts() }
+
 // Freshness is fresh, stale, outdated, unknown or not-running. An outdated unit becomes fresh by a reload.
 func (u Unit) Freshness() string { return u.Value.GetText("freshness") }
 

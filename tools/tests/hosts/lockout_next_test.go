@@ -30,14 +30,18 @@ func savedRules(file, rule string) string {
 // isSilent asserts that an apply converges without a warning, other than the true one that a service has not loaded the file.
 func (o outside) isSilent(resources string) {
 	o.t.Helper()
-	out := withoutLeftovers(o.applies(0, resources))
+	o.resources(resources)
+	result := o.Run(asOperator("gyrum ssh apply --auto-confirm")...)
+	out := withoutLeftovers(result.Stdout + result.Stderr)
 	rest := out
+	wantCode := 0
 	if strings.Contains(out, "has not loaded the change") {
+		wantCode = 2
 		rest = regexp.MustCompile(`warnings:|problem: [^;]* has not loaded`).ReplaceAllString(out, "")
 		rest = regexp.MustCompile(`\d+ (problem|note)s?`).ReplaceAllString(rest, "") // the summary counts the same ones
 	}
-	if realhost.HasWarning(rest) {
-		o.t.Errorf("a harmless change warns: %s", out)
+	if result.Code != wantCode || realhost.HasWarning(rest) {
+		o.t.Errorf("a harmless change warns, or exits with %d: %s", result.Code, out)
 	}
 }
 
@@ -157,7 +161,7 @@ func (o outside) networkd() {
 	o.isUndone(fileWith("/etc/systemd/network/00-first.network", network("192.0.2.9")), noAddress)
 	o.isSilent(fileWith(file, network("192.0.2.1")+"\nDescription=LAN") + fileWith("/etc/systemd/network/00-other.network", "[Match]\nDriver=other"))
 	o.isCutOff(fileWith(file, network("192.0.2.9")) + fmt.Sprintf(reloadNetworkd, "true", file))
-	o.applies(0, fileWith(file, "[Match]\nName=lan\n[Network]\nDHCP=yes"), cannotProve, "dynamically")
+	o.applies(2, fileWith(file, "[Match]\nName=lan\n[Network]\nDHCP=yes"), cannotProve, "dynamically")
 }
 
 func (o outside) netplan() {
@@ -182,11 +186,11 @@ func (o outside) nextSSHD() {
 	}
 	o.isUndone(dropIn("NoNewPrivileges=yes"), "a test against it failed")
 	o.isUndone(fileWith("/etc/ssh/sshd_not_to_be_run", ""), "ssh.service would not start")
-	if out := o.applies(0, dropIn("LimitNOFILE=8192\nRestart=always")); strings.Contains(out, cannotProve) {
+	if out := o.applies(2, dropIn("LimitNOFILE=8192\nRestart=always")); strings.Contains(out, cannotProve) {
 		o.t.Errorf("a harmless setting raises a doubt: %s", out)
 	}
-	o.applies(0, dropIn("IPAddressDeny=203.0.113.0/24"), cannotProve)
-	o.applies(0, fileWith(sshdDropIn, "Port 2222"), "will move to port 2222", "ssh: ssh://nopw@192.0.2.1:2222")
+	o.applies(2, dropIn("IPAddressDeny=203.0.113.0/24"), cannotProve)
+	o.applies(2, fileWith(sshdDropIn, "Port 2222"), "will move to port 2222", "ssh: ssh://nopw@192.0.2.1:2222")
 	o.Shell("systemctl restart ssh")
 	o.logsIn("2222")
 }

@@ -17,6 +17,7 @@ func TestANewServiceGetsTheFilesThatFollowItsUnit(t *testing.T) {
 	install := func(name string) string {
 		return "- {type: package, name: " + name + ", recommends: false}\n" + start(name)
 	}
+	const keptCache = "- {type: systemd_unit, name: memcached.service, state: started, restart_on: []}\n"
 	run := func(name, script string) string {
 		const command = "- {type: command, id: command:%s, run: %q, creates: /root/%[1]s}\n"
 		return fmt.Sprintf(command, name, script+" && touch /root/"+name)
@@ -51,9 +52,9 @@ func TestANewServiceGetsTheFilesThatFollowItsUnit(t *testing.T) {
 		m.lacksProblem("gyrum ssh check && ")
 	})
 
-	t.Run("a service that ran before stays untouched", func(t *testing.T) {
+	t.Run("a service that ran before stays untouched if it takes no restarts", func(t *testing.T) {
 		m := m.in(t)
-		m.storyRoles(install("memcached") + memcached("-p 12310"))
+		m.storyRoles(keptCache + memcached("-p 12310"))
 		m.operator(0, apply)
 		m.prints(askCache("get k")+" | grep kept", "kept")
 	})
@@ -61,7 +62,7 @@ func TestANewServiceGetsTheFilesThatFollowItsUnit(t *testing.T) {
 	t.Run("a service keeps what a command has given it", func(t *testing.T) {
 		m := m.in(t)
 		m.Shell("systemctl stop memcached; sed -i s/12310/12300/ /etc/memcached.conf")
-		m.storyRoles(start("memcached") +
+		m.storyRoles(keptCache +
 			run("initialize", "until "+connectTo(12300)+"; do sleep 0.1; done; "+askCache(`set k 0 0 4\r\nkept`)) +
 			memcached("-p 12300 -m 32"))
 		m.operator(0, apply)
@@ -87,10 +88,9 @@ func TestANewServiceGetsTheFilesThatFollowItsUnit(t *testing.T) {
 	for _, c := range []struct {
 		name, resources string
 		port            int
-		advice          string
 	}{
-		{"a job that requires it starts after the restart", start("nginx") + site(12311) + job, 12311, ""},
-		{"that job does not run twice", start("nginx") + job + site(12312), 12312, "systemctl reload nginx.service"},
+		{"a job that requires it starts after the restart", start("nginx") + site(12311) + job, 12311},
+		{"that job does not run twice", start("nginx") + job + site(12312), 12312},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			m := m.in(t)
@@ -98,9 +98,6 @@ func TestANewServiceGetsTheFilesThatFollowItsUnit(t *testing.T) {
 			m.storyRoles(c.resources)
 			m.operator(0, apply)
 			m.prints("cat /root/job", "ran")
-			if c.advice != "" {
-				m.followAdvice(m.operator(1, "gyrum ssh doctor"), c.advice)
-			}
 			m.Await(connectTo(c.port))
 		})
 	}

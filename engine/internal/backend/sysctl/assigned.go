@@ -1,6 +1,10 @@
 package sysctl
 
-import "strings"
+import (
+	"maps"
+	"slices"
+	"strings"
+)
 
 // Assigned returns the keys that a text sets by name. complete is false if it also has patterns or exemptions.
 func Assigned(text string) (keys []string, complete bool) {
@@ -15,4 +19,29 @@ func Assigned(text string) (keys []string, complete bool) {
 		}
 	}
 	return keys, complete
+}
+
+// ChangedKeys returns the keys and patterns for which two texts have different last lines, sorted.
+func ChangedKeys(before, after string) []string {
+	old := lastSettings(before)
+	changed := lastSettings(after)
+	for key, s := range old {
+		if changed[key] == s {
+			delete(changed, key)
+		} else {
+			changed[key] = s
+		}
+	}
+	return slices.Sorted(maps.Keys(changed))
+}
+
+func lastSettings(text string) map[string]setting {
+	last := map[string]setting{}
+	for line := range strings.Lines(text) {
+		s := parse(line)
+		if s.key != "" {
+			last[s.key] = s
+		}
+	}
+	return last
 }

@@ -20,7 +20,7 @@ const localUnits = "/etc/systemd/system/"
 // whose command line names it, those of the package that owns its directory, and its namesake.
 func (s *Survey) guessReaders(p string) []string {
 	if systemdpath.Holds(p) {
-		return s.undeclaredService(p)
+		return nil
 	}
 	units := slices.Concat(s.commandLines()[p], s.unitsOfDirectory(p), s.unitOfDefaults(p), s.unitOfSameName(p))
 	units = slices.DeleteFunc(units, isTemplate)
@@ -99,11 +99,16 @@ func (s *Survey) restartsForEnvironment(ctx context.Context, unit, p string) boo
 // fail.
 func (s *Survey) reloaderOf(ctx context.Context, d dueLoad) string {
 	files := declaredFiles{diskFiles: diskFiles{s.host}, catalog: s.host, ctx: ctx, at: s.resourcesByPath()}
-	for _, file := range files.Glob(localUnits + "*.path") {
-		watcher := s.host.UnitOwner(path.Base(file))
+	for _, watcher := range s.units() {
+		_, name := watcher.Owned()
+		if path.Ext(name) != ".path" {
+			continue
+		}
+
+		file := localUnits + name
 		settings := unitfile.Parse("", files.Read(file))
 		watched := slices.Concat(settings.Values("Path", "PathChanged"), settings.Values("Path", "PathModified"))
-		watches := watcher != nil && watcher.Text("state") == "started" && slices.Contains(watched, d.Path)
+		watches := watcher.Text("state") == "started" && slices.Contains(watched, d.Path)
 
 		reloader := cmp.Or(settings.Last("Path", "Unit"), strings.TrimSuffix(path.Base(file), "path")+"service")
 		commands := unitfile.Parse("", files.Read(localUnits+reloader)).Values("Service", "ExecStart")
@@ -112,16 +117,6 @@ func (s *Survey) reloaderOf(ctx context.Context, d dueLoad) string {
 		}
 	}
 	return ""
-}
-
-// undeclaredService returns the service of which a file is a drop-in, unless a resource declares it and so compares its files.
-func (s *Survey) undeclaredService(p string) []string {
-	d, ok := systemdpath.DefinitionAt(p)
-	isForSeveral := strings.HasSuffix(d.Name, "@.service") || strings.HasSuffix(d.Name, "-.service")
-	if !ok || !d.DropIn || path.Ext(d.Name) != ".service" || isForSeveral || s.host.UnitOwner(d.Name) != nil {
-		return nil
-	}
-	return []string{d.Name}
 }
 
 // commandLines returns the local services by the paths in their command lines, and by their environment files.

@@ -52,8 +52,8 @@ func (s *Survey) installedServices(ctx context.Context) []installedService {
 	return *s.installed
 }
 
-// resourcesByPath returns the resources that write or remove a file or a link, by its path.
-func (s *Survey) resourcesByPath() map[string][]*drift.Resource {
+// findResourcesByPath returns the resources that write or remove a file or a link, by its path.
+func (s *Survey) findResourcesByPath() map[string][]*drift.Resource {
 	at := map[string][]*drift.Resource{}
 	for _, res := range s.host.Resources() {
 		if p := declares.FilePath(res); p != "" {

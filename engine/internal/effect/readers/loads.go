@@ -10,6 +10,7 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/fault"
 	"gyrum.ai/engine/internal/manifest/declares"
+	"gyrum.ai/engine/internal/systemdpath"
 	"gyrum.ai/internal/services"
 )
 
@@ -33,6 +34,8 @@ type dueLoad struct {
 	Setting string `json:"setting,omitempty"`
 	// Guessed is set if the table has no row for the unit.
 	Guessed bool `json:"guessed,omitempty"`
+	// MayAct is set if a later apply may perform the load. Versions before 0.12.0 only warned.
+	MayAct bool `json:"may_act,omitempty"`
 
 	// Compiled is the file that Command makes of a table. With Setting, Command is what to do before the restart, or "".
 	Compiled string `json:"compiled,omitempty"`
@@ -45,7 +48,7 @@ func (d dueLoad) sameSubject(other dueLoad) bool {
 
 // loadsNeededFor returns what a change of a path needs and this run does not do. A table is among them even if a command compiles it.
 func (s *Survey) loadsNeededFor(ctx context.Context, p string) []dueLoad {
-	all := append(s.loadsOfReaders(ctx, p), s.loadsOfQuadlet(ctx, p)...)
+	all := slices.Concat(s.loadsOfReaders(ctx, p), s.loadsOfDefinition(ctx, p), s.loadsOfQuadlet(ctx, p))
 	for _, unit := range s.undeclaredInstances(ctx, p) {
 		if !s.declaresLoad(ctx, services.Service{Unit: unit}, p) {
 			all = append(all, dueLoad{Path: p, Unit: unit, Load: services.Restart})
@@ -80,14 +83,17 @@ func (s *Survey) loadsOfReaders(ctx context.Context, p string) []dueLoad {
 			all = append(all, due)
 		}
 	}
-	// systemd reads a drop-in, but its service takes the settings only at a restart.
-	isSettled := inTable && len(s.undeclaredService(p)) == 0
-	if isSettled || len(all) > 0 {
+	for _, unit := range s.containersReading(ctx, p) {
+		if !s.declaresLoad(ctx, services.Service{Unit: unit}, p) {
+			all = append(all, dueLoad{Path: p, Unit: unit, Load: services.Restart})
+		}
+	}
+	if inTable || len(all) > 0 {
 		return all
 	}
 
 	guessed := s.guessReaders(p)
-	if len(guessed) == 0 || s.namesReader(ctx, p) { // the second goes through all resources
+	if len(guessed) == 0 || s.namesReader(ctx, p) {
 		return nil
 	}
 	for _, unit := range guessed {
@@ -111,23 +117,23 @@ func (s *Survey) inputsFor(p string) map[string]bool {
 // declaresLoad reports whether a selected resource stops a service, or has it load a changed path, by an input of its unit or by a command.
 func (s *Survey) declaresLoad(ctx context.Context, service services.Service, p string) bool {
 	inputs := s.inputsFor(p)
-	return slices.ContainsFunc(s.host.Resources(), func(res *drift.Resource) bool {
+	return slices.ContainsFunc(s.reacting(), func(res *drift.Resource) bool {
 		if !isSelected(ctx, res) {
 			return false
 		}
 		if kind, name := res.Owned(); kind == drift.Unit {
-			return service.RunsIn(name) && (res.Text("state") == "stopped" || s.dependsOn(res, inputs))
+			return service.RunsIn(name) && (res.Text("state") == "stopped" || s.lists(res, inputs))
 		}
 		return loadsService(declares.Script(res), service) && s.runsOn(res, p)
 	})
 }
 
 // namesReader reports whether this run restarts or reloads any service when a path changes, so that
-// there is nothing to guess. The service of a drop-in is certain in any case.
+// there is nothing to guess.
 func (s *Survey) namesReader(ctx context.Context, p string) bool {
 	inputs := s.inputsFor(p)
-	return len(s.undeclaredService(p)) == 0 && slices.ContainsFunc(s.host.Resources(), func(res *drift.Resource) bool {
-		byUnit := res.Traits().OwnsA(drift.Unit) && res.Text("state") != "stopped" && s.dependsOn(res, inputs)
+	return slices.ContainsFunc(s.reacting(), func(res *drift.Resource) bool {
+		byUnit := res.Traits().OwnsA(drift.Unit) && res.Text("state") != "stopped" && s.lists(res, inputs)
 		byCommand := loadVerb().MatchString(declares.Script(res)) && s.runsOn(res, p)
 		loads := byUnit || byCommand
 		return loads && isSelected(ctx, res)
@@ -161,6 +167,9 @@ func (s *Survey) isDue(ctx context.Context, d dueLoad) (bool, error) {
 	}
 	if d.Setting != "" {
 		return s.isRestartDue(ctx, d)
+	}
+	if systemdpath.Holds(d.Path) && !systemdpath.Quadlet(d.Path) {
+		return s.hasOldProcess(ctx, d)
 	}
 	loaded, hasProcess, err := s.loads.ConfigurationLoaded(ctx, d.Unit, d.Worker)
 	if err != nil || loaded == 0 || d.Guessed && !hasProcess {

@@ -4,6 +4,8 @@ import (
 	"context"
 	"slices"
 	"strings"
+
+	"gyrum.ai/engine/drift"
 )
 
 // Loads is what an apply asks about services, such as whether to restart one that it has started.
@@ -17,6 +19,8 @@ type Loads interface {
 	// MayRestart reports whether the service's files are complete and tested, and its restart would
 	// disturb no other unit. pending are the files that the apply has yet to change.
 	MayRestart(ctx context.Context, unit string, pending []string) bool
+	// HasDueInput reports whether a unit has yet to load a file that is its input without being listed.
+	HasDueInput(ctx context.Context, unit *drift.Resource) bool
 }
 
 // IsDue implements Loads.

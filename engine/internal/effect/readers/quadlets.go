@@ -8,12 +8,11 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/manifest/declares"
 	"gyrum.ai/engine/internal/quadlet"
+	"gyrum.ai/engine/internal/systemdpath"
 	"gyrum.ai/internal/problem"
 	"gyrum.ai/internal/services"
 	"gyrum.ai/internal/tool"
-	"gyrum.ai/internal/unitfile"
 )
 
 // loadsOfQuadlet returns the containers that nothing restarts for a change of a quadlet, and the
@@ -27,16 +26,7 @@ func (s *Survey) loadsOfQuadlet(ctx context.Context, p string) (all []dueLoad) {
 		return service.IsMadeFrom(p) || disk.Resolve(service.Source) == p
 	}
 
-	var units []string
-	for _, file := range disk.Glob(quadlet.GeneratedDir + "/*.service") {
-		units = append(units, path.Base(file))
-	}
-	if slices.ContainsFunc(units, isTemplate) {
-		units = append(slices.DeleteFunc(units, isTemplate), s.loadedInstances(ctx)...)
-	}
-	slices.Sort(units)
-
-	for _, unit := range slices.Compact(units) {
+	for _, unit := range s.generatedServices(ctx) {
 		service, _ := quadlet.Find(disk.Read, unit)
 		isDaemon := quadlet.RunsContainers(service.Source) && service.Settings.Last("Service", "Type") != "oneshot"
 		isChanged := isDaemon && slices.ContainsFunc(append(service.Images(disk.Read), service), isMadeFrom)
@@ -50,29 +40,38 @@ func (s *Survey) loadsOfQuadlet(ctx context.Context, p string) (all []dueLoad) {
 	return all
 }
 
-// keepsSettings reports whether a change of a quadlet leaves alone all that Podman runs or creates.
-func (s *Survey) keepsSettings(ctx context.Context, p string) bool {
-	owner := s.host.Owner(p)
-	if owner == nil || declares.FilePath(owner) != p || s.host.KeepsContent(owner) {
-		return false
+// generatedServices returns the services that generators have made, with instances for templates.
+func (s *Survey) generatedServices(ctx context.Context) (units []string) {
+	for _, file := range (diskFiles{s.host}).Glob(quadlet.GeneratedDir + "/*.service") {
+		units = append(units, path.Base(file))
 	}
-	planned, err := s.host.Planned(ctx, owner, nil)
-	if err != nil || planned.Content == nil {
-		return false
+	if slices.ContainsFunc(units, isTemplate) {
+		units = append(slices.DeleteFunc(units, isTemplate), s.loadedInstances(ctx)...)
 	}
-
-	settings := func(text []byte) unitfile.Settings {
-		isForSystemd := func(one unitfile.Setting) bool { return one.Section == "Unit" || one.Section == "Install" }
-		return slices.DeleteFunc(unitfile.Parse("", text), isForSystemd)
-	}
-	return slices.Equal(settings(diskFiles{s.host}.Read(p)), settings(planned.Content))
+	slices.Sort(units)
+	return slices.Compact(units)
 }
 
-// followsItsFiles reports whether the catalog restarts a unit when its definition changes, or stops
-// it.
-func (s *Survey) followsItsFiles(unit string) bool {
-	res := s.host.UnitOwner(unit)
-	return res != nil && (res.Text("state") != "" || res.Field("restart_on") != nil || res.Field("reload_on") != nil)
+// containersReading returns the services of the lasting containers whose quadlets name a path as an
+// environment file.
+func (s *Survey) containersReading(ctx context.Context, p string) []string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.byEnvironment != nil {
+		return s.byEnvironment[p]
+	}
+
+	s.byEnvironment = map[string][]string{}
+	for _, unit := range s.generatedServices(ctx) {
+		service, _ := quadlet.Find(diskFiles{s.host}.Read, unit)
+		if service.Settings.Last("Service", "Type") == "oneshot" {
+			continue
+		}
+		for _, file := range service.EnvironmentFiles(unit) {
+			s.byEnvironment[file] = append(s.byEnvironment[file], unit)
+		}
+	}
+	return s.byEnvironment[p]
 }
 
 // redefines reports whether a record is that of a volume or a network, which no restart changes. It
@@ -96,6 +95,9 @@ func (s *Survey) hasOldDefinition(d dueLoad) (bool, error) {
 // warningOf returns the warning for a due load. That of a quadlet depends on what Podman has made
 // of it.
 func (s *Survey) warningOf(d dueLoad) drift.Reason {
+	if systemdpath.Holds(d.Path) && !quadlet.IsDefinition(d.Path) {
+		return s.definitionWarning(d)
+	}
 	isOfContainer := quadlet.IsDefinition(d.Path) && !d.Guessed && !s.followsItsFiles(d.Unit)
 	if !isOfContainer && !s.redefines(d) {
 		return d.warning()

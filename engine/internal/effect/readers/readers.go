@@ -127,13 +127,28 @@ type Survey struct {
 	confinement Confinement
 	// units returns the resources that declare units, and validated those with a validator.
 	units, validated func() []*drift.Resource
+	// reacting returns the units and the commands with run_on, and exclusive the directories with
+	// only_declared.
+	reacting, exclusive func() []*drift.Resource
+	// These keep the results of findStartedUnits and findResourcesByPath.
+	startedUnits    func() map[string]*drift.Resource
+	resourcesByPath func() map[string][]*drift.Resource
+	// listed has the paths that each unit lists, as a map[string]bool by its id.
+	listed sync.Map
 
 	// mu guards what was found out since Forget. Each part is read on first use.
 	mu        sync.Mutex
 	installed *[]installedService
 	// byCommandLine has the result of commandLines, and ofDirectory those of unitsOfPackages.
 	byCommandLine, ofDirectory map[string][]string
-	due                        *recordedLoads
+	// byEnvironment has the services of containers by their environment files.
+	byEnvironment map[string][]string
+	due           *recordedLoads
+
+	// implying guards the result of unlistedFiles. facts has a knownUnit for each name.
+	implying sync.Mutex
+	unlisted map[string]map[string]dueLoad
+	facts    sync.Map
 
 	// links has a function for each pattern that returns the result of linksTo. It is not used once
 	// an apply has set isChanging, because any effect can outdate it.
@@ -153,6 +168,12 @@ func NewSurvey(cfg Config) *Survey {
 	s.confinement = cfg.Confinement
 	s.units = s.resourcesWith(func(res *drift.Resource) bool { return res.Traits().OwnsA(drift.Unit) })
 	s.validated = s.resourcesWith(isValidated)
+	s.reacting = s.resourcesWith(func(res *drift.Resource) bool {
+		return res.Traits().OwnsA(drift.Unit) || res.Field("run_on") != nil
+	})
+	s.exclusive = s.resourcesWith(func(res *drift.Resource) bool { return res.Enables("only_declared") })
+	s.startedUnits = sync.OnceValue(s.findStartedUnits)
+	s.resourcesByPath = sync.OnceValue(s.findResourcesByPath)
 	return s
 }
 
@@ -171,6 +192,10 @@ func (s *Survey) resourcesWith(selects func(*drift.Resource) bool) func() []*dri
 // Forget drops the cached answers.
 func (s *Survey) Forget() {
 	s.links.Clear()
+	s.facts.Clear()
+	s.implying.Lock()
+	s.unlisted = nil
+	s.implying.Unlock()
 	s.complaining.Lock()
 	s.complaints = nil
 	s.complaining.Unlock()
@@ -179,6 +204,7 @@ func (s *Survey) Forget() {
 	s.installed = nil
 	s.byCommandLine = nil
 	s.ofDirectory = nil
+	s.byEnvironment = nil
 	s.due = nil
 }
 
@@ -215,6 +241,10 @@ type Apply struct {
 	firstSearch func() (*runnable.Search, []runnable.Obstacle)
 	// edited has the id of the resource that changed each file last.
 	edited map[string]string
+	// loaders has the script that has yet to load each changed file, and failedLoads the files
+	// for which it has failed.
+	loaders     map[string]string
+	failedLoads map[string]bool
 	// passing guards passed, which has the last tests that each file has passed, open, and results.
 	passing sync.Mutex
 	passed  map[string][]*Test
@@ -232,5 +262,5 @@ func NewApply(survey *Survey, writer Writer, preview Preview) *Apply {
 	})
 
 	return &Apply{survey: survey, writer: writer, preview: preview, edited: map[string]string{}, passed: map[string][]*Test{},
-		results: map[string][]string{}, firstSearch: firstSearch}
+		results: map[string][]string{}, loaders: map[string]string{}, failedLoads: map[string]bool{}, firstSearch: firstSearch}
 }

@@ -71,6 +71,7 @@ func (a *Apply) MarkLoadsDue(ctx context.Context, edits []Edit) (doubts []Doubt,
 	var marks []dueLoad
 	for i, e := range edits {
 		a.edited[e.Path] = e.Resource
+		a.prepareLoader(ctx, e)
 		restarts, unknown := a.restartsNeededFor(ctx, e)
 		for _, text := range unknown {
 			doubts = append(doubts, Doubt{Edit: i, Text: text})
@@ -87,7 +88,9 @@ func (a *Apply) MarkLoadsDue(ctx context.Context, edits []Edit) (doubts []Doubt,
 	all := a.survey.stillDue(ctx, recorded)
 	for _, d := range marks {
 		if i := slices.IndexFunc(all, d.sameSubject); i >= 0 {
-			all[i].At, all[i].Resource = d.At, d.Resource
+			all[i].At = d.At
+			all[i].Resource = d.Resource
+			all[i].MayAct = true
 		} else {
 			all = append(all, d)
 		}
@@ -98,17 +101,19 @@ func (a *Apply) MarkLoadsDue(ctx context.Context, edits []Edit) (doubts []Doubt,
 	return doubts, nil
 }
 
-// marksOf returns the records for one edit. A restart covers the other loads of its unit.
+// marksOf returns the records for one edit. A restart covers the other loads of its unit, except
+// one that the apply performs.
 func (a *Apply) marksOf(ctx context.Context, e Edit, restarts []dueLoad) (marks []dueLoad) {
 	for _, d := range slices.Concat(restarts, a.survey.loadsNeededFor(ctx, e.Path)) {
 		isCovered := d.Setting == "" && slices.ContainsFunc(restarts, func(restart dueLoad) bool { return restart.Unit == d.Unit })
-		if isCovered {
+		if isCovered && !a.survey.isImplied(ctx, d) {
 			continue
 		}
 		if d.Compiled != "" || a.survey.mayRun(ctx, d) {
 			d.At = a.writer.Now()
 			d.Was = a.survey.stateAt(d.Path)
 			d.Resource = e.Resource
+			d.MayAct = true
 			marks = append(marks, d)
 		}
 	}

@@ -21,7 +21,8 @@ func (a *Apply) restartsNeededFor(ctx context.Context, e Edit) (all []dueLoad, d
 	for _, service := range a.survey.installedServices(ctx) {
 		due := dueLoad{Path: e.Path, Unit: service.Unit, Load: services.Restart}
 		knowsRestarts := service.StartSettings != "" || service.SkippedByReload != ""
-		if !knowsRestarts || !service.config.Loads(e.Path) || !a.survey.mayRun(ctx, due) {
+		isRead := service.config.Loads(e.Path) || service.Inspection != "" && service.Covers(e.Path)
+		if !knowsRestarts || !isRead || !a.survey.mayRun(ctx, due) {
 			continue
 		}
 		var err error
@@ -38,8 +39,9 @@ func (a *Apply) restartsNeededFor(ctx context.Context, e Edit) (all []dueLoad, d
 
 // causeOfRestart returns the setting or the kind of file for which an edit needs a restart, or "", and what to do before that restart.
 func (a *Apply) causeOfRestart(ctx context.Context, service services.Service, e Edit) (cause, first string, err error) {
-	if service.SkippedByReload != "" && !e.IsRemoval {
-		answer, err := a.writer.Output(ctx, "file="+tool.ShellQuote(e.Path)+"\n"+service.SkippedByReload)
+	if service.SkippedByReload != "" {
+		variables := fmt.Sprintf("file=%s removed=%t\n", tool.ShellQuote(e.Path), e.IsRemoval)
+		answer, err := a.writer.Output(ctx, variables+service.SkippedByReload)
 		cause, first, _ = strings.Cut(strings.TrimSpace(answer), "\n")
 		if err != nil || cause != "" {
 			return cause, first, err

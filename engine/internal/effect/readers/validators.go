@@ -211,9 +211,29 @@ func (s *Survey) dependsOn(res *drift.Resource, paths map[string]bool) bool {
 	if !res.Traits().OwnsA(drift.Unit) {
 		return false
 	}
-	unit, err := s.host.UnitInputs(res)
-	if err != nil {
-		return false // the unit's item reports it, and no apply begins without the inputs of all units
+	return s.lists(res, paths) || s.impliesAny(context.Background(), res, paths)
+}
+
+// lists reports whether a unit names one of the paths as its file or as an input.
+func (s *Survey) lists(res *drift.Resource, paths map[string]bool) bool {
+	listed, isKnown := s.listed.Load(res.ID)
+	if !isKnown {
+		unit, err := s.host.UnitInputs(res)
+		if err != nil {
+			return false // the unit's item reports it, and no apply begins without the inputs of all units
+		}
+		named := map[string]bool{unit.File: true}
+		for _, in := range unit.Inputs {
+			named[in.Path] = true
+		}
+		s.listed.Store(res.ID, named)
+		listed = named
 	}
-	return paths[unit.File] || slices.ContainsFunc(unit.Inputs, func(in Input) bool { return paths[in.Path] })
+
+	for p := range paths {
+		if listed.(map[string]bool)[p] {
+			return true
+		}
+	}
+	return false
 }

@@ -9,6 +9,7 @@ import (
 	"gyrum.ai/engine/host/fault"
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/internal/manifest/declares"
+	"gyrum.ai/engine/internal/systemdpath"
 	"gyrum.ai/internal/problem"
 	"gyrum.ai/internal/services"
 	"gyrum.ai/internal/tool"
@@ -61,7 +62,7 @@ func (s *Survey) Unloaded(ctx context.Context, res *drift.Resource, willChange b
 		}
 		isDriftOfUnit := d.Unit != "" && d.Setting == "" && s.declaresLoad(ctx, s.serviceOf(ctx, d.Unit), d.Path)
 		isWrongGuess := d.Guessed && s.namesReader(withoutSelection(ctx), d.Path)
-		if (isDriftOfUnit || isWrongGuess) && !s.redefines(d) {
+		if (isDriftOfUnit || isWrongGuess) && !s.redefines(d) || d.MayAct && s.willImply(ctx, d) {
 			continue
 		}
 		reloader := s.reloaderOf(ctx, d)
@@ -210,6 +211,7 @@ func (s *Survey) willBeUnloaded(ctx context.Context, res *drift.Resource, p stri
 	var warnings []drift.Reason
 	for _, d := range s.loadsNeededFor(ctx, p) {
 		switch {
+		case s.willImply(ctx, d):
 		case s.redefines(d) && s.mayRun(ctx, d) && !s.returnsToLoaded(ctx, res, d):
 			warnings = append(warnings, s.warningOf(d))
 		case d.Compiled == "" && s.mayRun(ctx, d) && !s.returnsToLoaded(ctx, res, d) && s.reloaderOf(ctx, d) == "":
@@ -226,11 +228,17 @@ func (s *Survey) willBeUnloaded(ctx context.Context, res *drift.Resource, p stri
 }
 
 func (s *Survey) willNotLoad(ctx context.Context, res *drift.Resource, d dueLoad) string {
-	if s.undoing || s.declaresLoad(withoutSelection(ctx), s.serviceOf(ctx, d.Unit), d.Path) {
+	if s.undoing || s.declaresLoad(withoutSelection(ctx), s.serviceOf(ctx, d.Unit), d.Path) || s.isImplied(ctx, d) {
 		return fmt.Sprintf("nothing in this run makes %s load this change; run systemctl %s %s afterwards",
 			d.Unit, d.Load, tool.ShellQuote(d.Unit))
 	}
-	return fmt.Sprintf("nothing makes %s load this change; add %s to the unit's %s", d.Unit, res.ID, d.Load.Field())
+
+	remedy := fmt.Sprintf("add %s to the unit's %s", res.ID, d.Load.Field())
+	needsOnlyUnit := systemdpath.Holds(d.Path) || d.Load == services.Reload && !declares.Tree(res)
+	if needsOnlyUnit && s.startedUnitOf(ctx, d) == nil {
+		remedy = "declare that unit with state: started"
+	}
+	return fmt.Sprintf("nothing makes %s load this change; %s", d.Unit, remedy)
 }
 
 // returnsToLoaded reports whether a resource is known to take back a change that the unit has not loaded.

@@ -151,6 +151,19 @@ func loadOf(s reads.Service, unit *drift.Resource, file string) services.Load {
 	return services.Restart
 }
 
+// isReloadedFor reports whether one of some units is reloaded for a file without listing it.
+func isReloadedFor(units []*drift.Resource, file string) bool {
+	for _, known := range services.Readers(file) {
+		runs := func(unit *drift.Resource) bool {
+			return unit.Text("state") == "started" && known.RunsIn(unit.Text("name"))
+		}
+		if known.LeastLoadOf(file) == services.Reload && slices.ContainsFunc(units, runs) {
+			return true
+		}
+	}
+	return false
+}
+
 // missingInputs returns the ids of the resources that a declared service reads and whose changes do not reach it, by what they need.
 func (d *declarations) missingInputs(s reads.Service) map[services.Load][]string {
 	ids := map[services.Load][]string{}
@@ -176,6 +189,7 @@ func (d *declarations) missingInputs(s reads.Service) map[services.Load][]string
 			load := loadOf(s, units[0], f.Path)
 			neverChanges := r.Enables("once") || isCommand(r)
 			reached := slices.ContainsFunc(units, func(unit *drift.Resource) bool { return d.reaches(r, unit) })
+			reached = reached || r.Text("path") == f.Path && isReloadedFor(units, f.Path)
 			hasContent := r.Content != nil || len(r.Secrets) > 0 || r.Type != "file"
 			if id := inputID(r); hasContent && !neverChanges && !reached && !slices.Contains(ids[load], id) {
 				ids[load] = append(ids[load], id)

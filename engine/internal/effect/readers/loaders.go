@@ -1,0 +1,98 @@
+package readers
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/internal/backend/sysctl"
+	"gyrum.ai/engine/internal/manifest/declares"
+	"gyrum.ai/internal/services"
+	"gyrum.ai/internal/tool"
+)
+
+// This file loads the files that no process keeps in memory, and that would wait for a boot.
+
+// loaderOf returns the installed service that has a Loader for a path, and false if there is none.
+func (s *Survey) loaderOf(p string) (services.Service, bool) {
+	for _, service := range services.Readers(p) {
+		if service.Loader != "" && s.loads != nil && (diskFiles{s.host}).exists(service.Program) {
+			return service, true
+		}
+	}
+	return services.Service{}, false
+}
+
+// LoaderNote returns what a plan says about the loading of a resource's new content, or "".
+func (s *Survey) LoaderNote(ctx context.Context, res *drift.Resource) string {
+	p := declares.FilePath(res)
+	service, hasLoader := s.loaderOf(p)
+	isRemoval := declares.Absent(res) && !declares.Part(res)
+	if !hasLoader || isRemoval && service.Name != services.Sysctl || p == sysctl.ConfPath && s.bootMissesSysctlConf(ctx) {
+		return ""
+	}
+	return "the apply loads the change with " + service.Name
+}
+
+// prepareLoader remembers the script that loads an edit, which has not happened yet.
+func (a *Apply) prepareLoader(ctx context.Context, e Edit) {
+	s := a.survey
+	service, hasLoader := s.loaderOf(e.Path)
+	res := s.host.ByID(e.Resource)
+	if !hasLoader || res == nil || declares.Path(res) == "" { // the type sysctl sets its own values
+		return
+	}
+
+	args := []string{e.Path}
+	if service.Name == services.Sysctl {
+		// Another program, such as Docker, may have given the file's other keys other values.
+		args = sysctl.ChangedKeys(string(diskFiles{s.host}.Read(e.Path)), a.textAfter(ctx, e))
+	}
+	if len(args) > 0 {
+		a.loaders[e.Path] = "set -- " + tool.ShellWords(args) + "\n" + service.Loader
+	}
+}
+
+// textAfter returns the content to which an edit leads.
+func (a *Apply) textAfter(ctx context.Context, e Edit) string {
+	if e.IsRemoval {
+		return ""
+	}
+	owner := a.survey.host.Owner(e.Path)
+	if owner != nil && owner.LinkTarget() != "" {
+		files := declaredFiles{diskFiles: diskFiles{a.survey.host}, catalog: a.survey.host, ctx: ctx, at: a.survey.resourcesByPath()}
+		return string(files.Read(e.Path))
+	}
+	return a.survey.settingsIn(e.Staged)
+}
+
+// Load has the program of a changed path load it, if it has a Loader. The result is a note if that
+// has failed. Load must not run at the same time as MarkLoadsDue.
+func (a *Apply) Load(ctx context.Context, p string) (note string) {
+	script := a.loaders[p]
+	if script == "" {
+		return ""
+	}
+
+	said, err := a.writer.Output(ctx, "failure=$({\n"+script+"\n} 2>&1) || echo \"${failure:-it has failed}\"")
+	if err != nil {
+		said = err.Error()
+	}
+	if said == "" {
+		delete(a.loaders, p)
+		return ""
+	}
+	a.failedLoads[p] = true
+	reason, _, _ := strings.Cut(a.writer.Hide(ctx, said), "\n")
+	return "it could not be loaded, so the apply tries once more at its end: " + reason
+}
+
+// LoadAgain repeats the loads that have failed, because later actions may have brought what they
+// lacked, such as a user.
+func (a *Apply) LoadAgain(ctx context.Context) {
+	for _, p := range slices.Sorted(maps.Keys(a.failedLoads)) {
+		a.Load(ctx, p)
+	}
+}
