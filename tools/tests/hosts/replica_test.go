@@ -95,7 +95,7 @@ func (m *managed) mariadbAccountsThatDoNotWork() {
 	}
 	m.resources(resources)
 	m.exits(2, m.Run(command("check")...), "takes away the login unix_socket", "'moved'@'localhost' hides it")
-	m.applyOnePass()
+	m.exits(2, m.Run(command("apply", "--auto-confirm")...), "problem:overridden:mysql_user:moved#%")
 	m.mariadb(`ALTER USER limited@'%' WITH MAX_USER_CONNECTIONS -1; SET GLOBAL disconnect_on_expired_password = 1;
 		SET timestamp = UNIX_TIMESTAMP() - 2 * 86400; ALTER USER expired@'%' IDENTIFIED BY 'second-Sesame' PASSWORD EXPIRE INTERVAL 1 DAY`)
 	m.warns(warnings)
