@@ -37,7 +37,7 @@ func (m *managed) runAdvice(text string) {
 
 func TestSSHDUsesADeclarationOrTheHostIsNotInSync(t *testing.T) {
 	t.Parallel()
-	host := bootInstalled(t, "openssh-server")
+	host := bootInstalled(t, "openssh-server sudo")
 	key := host.Shell("cp -a /etc/ssh /root/ssh; ssh-keygen -q -t ed25519 -N '' -C test -f /root/key; cat /root/key.pub")
 
 	const (

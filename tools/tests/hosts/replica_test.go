@@ -106,6 +106,13 @@ func (m *managed) mariadbAccountsThatDoNotWork() {
 	}
 	m.exits(0, m.Run(command("undo", "last", "--auto-confirm")...), "the login unix_socket")
 
+	const moved = `- {type: mysql_user, name: moved, host: "%", password: {secret_ref: "file:/root/password"}}` + "\n"
+	m.Shell(forget)
+	m.endsWith(moved, 2, "overridden")
+	m.resources(moved + "- {type: mysql_user, name: moved, host: localhost, state: absent}")
+	m.applyOnePass()
+	m.Shell("mariadb -h127.0.0.1 -umoved -psecond-Sesame -e 'SELECT 1'; " + forget)
+
 	const ann = `- {type: mysql_user, name: ann, host: "%", state: absent}` + "\n"
 	m.declines(ann, "the event shop.e, the procedure shop.p, the trigger shop.audit, the view shop.v, which")
 	m.resources(ann + "- {type: mysql_database, name: shop, state: absent, force: true}")
