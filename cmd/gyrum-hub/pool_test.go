@@ -16,6 +16,7 @@ import (
 
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/apply"
+	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/hosttest"
 	"gyrum.ai/engine/journal"
@@ -35,6 +36,9 @@ func (h *testHost) servePool(c *member.Config) {
 	with := func(dir string, do func(*engine.Engine) error) error {
 		h.mu.Lock()
 		defer h.mu.Unlock()
+		if _, err := os.Stat(filepath.Join(dir, catalog.RevisionFile)); err != nil {
+			return fmt.Errorf("the default of strict could refuse the approved state: %w", err)
+		}
 		e, err := engine.Open(engine.Config{Catalog: dir, Host: h.name, Store: h.f.store, Machine: h, StateDir: hosttest.StateDir, Locker: noLock{}})
 		if err != nil {
 			return err

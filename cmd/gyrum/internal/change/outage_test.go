@@ -226,6 +226,16 @@ func TestTheRecommendedUndoStillHasTheKeyAfterTheNewLogin(t *testing.T) {
 	})
 }
 
+func TestAnUndoRestoresWhatAnAuthorMayNotDeclare(t *testing.T) {
+	onMachine(t, func(b *bench) {
+		const literal = "password=${secret:db}"
+		b.FS.AddFile(motd, literal, 0o644)
+		b.declare(changetest.File(motd, "new"), brokenSite)
+		b.do(apply()).want(drift.ExitError, "and was undone")
+		b.wantContent(motd, literal)
+	})
+}
+
 func TestTheUndoOfAnOutageStopsTheTimer(t *testing.T) {
 	onMachine(t, func(b *bench) {
 		b.declareWith(onOutage, brokenSite)
