@@ -13,18 +13,17 @@ import (
 
 // answerWarnings returns the warning about an answer that its installed package has not read.
 func (e *Engine) answerWarnings(ctx context.Context, s *plan.Step) []drift.Reason {
-	var text string
 	switch owner := e.lacksAnswer(s); {
 	case owner != "":
-		text = owner + " was configured with another answer, so this one has no effect; run dpkg-reconfigure " +
-			owner + ", and if that resets the answer, declare the package's configuration files instead"
+		text := owner + " was configured with another answer, so this one has no effect; run dpkg-reconfigure " +
+			owner + ", and if that resets the answer, replace this resource with the package's configuration files"
+		return []drift.Reason{{Code: "answer-unread", Text: text}}
 	case isInSync(s) && e.hasRotatedAnswer(ctx, &s.Resource) && string(plan.OrNull(s.Observation.Observed)) == "null":
-		text = "the secret has changed, but the service still has the password with which it was installed; " +
+		const text = "the secret has changed, but the service still has the password with which it was installed; " +
 			"change that with the service's own tools, because an apply only ends this note"
-	default:
-		return nil
+		return []drift.Reason{{Code: "password-unconfirmed", Text: text}}
 	}
-	return []drift.Reason{{Code: "answer-unread", Text: text}}
+	return nil
 }
 
 // hasRotatedAnswer reports whether a resource answers a package's question with another secret than

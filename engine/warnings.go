@@ -11,9 +11,11 @@ import (
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/internal/backend/nftables"
+	"gyrum.ai/engine/internal/manifest/declares"
 	"gyrum.ai/engine/internal/systemdpath"
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/internal/lazy"
+	"gyrum.ai/internal/problem"
 )
 
 const reasonDropIn = "undeclared-drop-in"
@@ -26,21 +28,41 @@ func (e *Engine) warningsOf(ctx context.Context, s *plan.Step) []drift.Reason {
 	if e.tape == nil {
 		all = slices.Concat(all, e.onceWarnings(ctx, s), e.certificateWarnings(ctx, s))
 	}
-	for _, f := range e.declared.Pitfalls(s.Resource.ID) {
-		all = append(all, drift.Reason{Code: f.Rule, Text: f.Message + "; " + f.Hint})
+
+	declared := slices.Concat(e.declarationWarnings(&s.Resource), e.answerWarnings(ctx, s))
+	if s.Acts() && s.Decision.Severity != drift.SeverityWarn { // otherwise every plan has the action
+		declared = drift.Predictions(declared)
 	}
-	if rule := misnamedDropIn(&s.Resource); rule != "" {
-		all = append(all, drift.Reason{Code: "overridden", Text: "systemd does not read this file, because " + rule})
+
+	return slices.DeleteFunc(slices.Concat(all, declared, e.dropInWarnings(s)), func(w drift.Reason) bool {
+		return w.Code == problem.SkippedFile && e.declared.AllowsSkipping(&s.Resource)
+	})
+}
+
+// declarationWarnings returns the warnings that the catalog alone shows.
+func (e *Engine) declarationWarnings(r *drift.Resource) (all []drift.Reason) {
+	for _, p := range e.declared.Pitfalls(r.ID) {
+		all = append(all, p.Reason())
 	}
-	if idleFileMode(&s.Resource) {
-		all = append(all, drift.Reason{Code: "overridden", Text: "file_mode applies to no file here; add recursive: true, or a source"})
+	if remedy := misnamedDropIn(r); remedy != "" {
+		text := "systemd does not read this file as a drop-in; " + remedy
+		all = append(all, drift.Reason{Code: problem.SkippedFile, Text: text})
+	}
+
+	const ignored = "field-ignored"
+	if idleFileMode(r) {
+		all = append(all, drift.Reason{Code: ignored, Text: "file_mode applies to no file here; add recursive: true, or a source"})
 	}
 	for _, field := range []string{"executable_mode", "directory_mode"} {
-		if s.Resource.CustomTraits == nil && cmp.Or(s.Resource.Text(field), "keep") != "keep" && !s.Resource.Enables("recursive") {
-			all = append(all, drift.Reason{Code: "overridden", Text: field + " applies to nothing here; add recursive: true"})
+		if r.CustomTraits == nil && !declares.Absent(r) && cmp.Or(r.Text(field), "keep") != "keep" && !r.Enables("recursive") {
+			all = append(all, drift.Reason{Code: ignored, Text: field + " applies to nothing here; add recursive: true"})
 		}
 	}
-	all = append(all, e.answerWarnings(ctx, s)...)
+	return all
+}
+
+// dropInWarnings returns the warnings about undeclared files that change a unit.
+func (e *Engine) dropInWarnings(s *plan.Step) (all []drift.Reason) {
 	if !s.IsUnit() || !bytes.Contains(s.Observation.Facts, []byte(`"local_drop_ins"`)) {
 		return all
 	}
@@ -51,9 +73,14 @@ func (e *Engine) warningsOf(ctx context.Context, s *plan.Step) []drift.Reason {
 	var dropIns []string
 	const advice = "; declare it as a file, present or absent"
 	for _, file := range slices.DeleteFunc(unit.DropIns, e.accountsFor) {
-		if path.Ext(file) == ".conf" {
+		switch {
+		case path.Ext(file) == ".conf":
 			dropIns = append(dropIns, file)
-		} else if file != s.Resource.Text("unit_file") {
+		case file == s.Resource.Text("unit_file"):
+		case e.hidesDeclaredFile(file):
+			text := "the undeclared " + file + " replaces the declared unit file; declare it as a file with state: absent"
+			all = append(all, drift.Reason{Code: problem.Overridden, Text: text})
+		default:
 			all = append(all, drift.Reason{Code: reasonDropIn, Text: "an undeclared file replaces the unit's own: " + file + advice})
 		}
 	}
@@ -61,6 +88,14 @@ func (e *Engine) warningsOf(ctx context.Context, s *plan.Step) []drift.Reason {
 		all = append(all, drift.Reason{Code: reasonDropIn, Text: "an undeclared drop-in changes the unit: " + strings.Join(dropIns, ", ") + advice})
 	}
 	return all
+}
+
+// hidesDeclaredFile reports whether the catalog has a content for the unit whose file is in effect.
+func (e *Engine) hidesDeclaredFile(file string) bool {
+	return slices.ContainsFunc(e.target.Resources, func(r drift.Resource) bool {
+		_, owned := r.Owned()
+		return r.Content != nil && path.Base(owned) == path.Base(file) && systemdpath.Holds(owned)
+	})
 }
 
 // unloaded returns the warnings about services that lack a resource's change. They hold for the catalog of an undo or a cleanup too.
@@ -98,8 +133,8 @@ func idleFileMode(r *drift.Resource) bool {
 
 var unitSection = lazy.Regexp(`(?m)^\[(Unit|Service|Socket|Timer|Mount|Automount|Path|Slice|Install)\]`)
 
-// misnamedDropIn returns the rule for names that a file with the place and the content of a drop-in breaks, or "". Environment files can
-// be there too.
+// misnamedDropIn returns how to correct the path of a file that has the place and the content of a
+// drop-in, or "". Environment files can be there too.
 func misnamedDropIn(r *drift.Resource) string {
 	_, file := r.Owned()
 	dir := path.Dir(file)
@@ -107,7 +142,7 @@ func misnamedDropIn(r *drift.Resource) string {
 		return ""
 	}
 	mayBeLinked := systemdpath.IsUnit(path.Base(file)) && path.Ext(dir) != ".d"
-	if mayBeLinked {
+	if mayBeLinked || declares.IsSetAside(file) {
 		return ""
 	}
 	of, hasSuffix := strings.CutSuffix(path.Base(dir), ".d")
@@ -120,9 +155,9 @@ func misnamedDropIn(r *drift.Resource) string {
 	case err != nil || !unitSection().Match(text):
 		return ""
 	case isForUnits:
-		return "the name of a drop-in must end in .conf"
+		return "choose a name that ends in .conf"
 	}
-	return "the directory of a drop-in must have the whole name of its unit and .d, as in nginx.service.d"
+	return "put it into a directory with the whole name of its unit and .d, as in nginx.service.d"
 }
 
 // accountsFor reports whether a resource manages or creates a drop-in, or an ignore rule names it.

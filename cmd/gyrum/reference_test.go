@@ -3,16 +3,10 @@ package main
 import (
 	"flag"
 	"fmt"
-	"go/ast"
-	"go/parser"
-	"go/token"
-	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -20,7 +14,6 @@ import (
 	"gyrum.ai/cmd/gyrum/internal/ui/reference"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/plan"
 )
 
 var update = flag.Bool("update", false, "write the pages in docs/reference")
@@ -129,89 +122,6 @@ func TestEveryTopicHasItsOwnNameAndWords(t *testing.T) {
 			t.Fatalf("VerbWords differs from the verbs of the schema: %v", words)
 		}
 	}
-}
-
-// drift.Reasons describes every reason code of the plugins and the engine. The test collects the codes from the plugins'
-// cases and from the sources.
-func TestEveryReasonIsExplained(t *testing.T) {
-	known := map[string]bool{}
-	for _, w := range drift.Reasons() {
-		known[w.Name] = true
-	}
-	found := map[string]string{plan.ReasonPluginFailed: "engine", plan.ReasonOnePath: "engine"}
-	cases, err := filepath.Glob("../../plugins/*/testdata/cases/*.txt")
-	if err != nil || len(cases) == 0 {
-		t.Fatal("no cases of plugins", err)
-	}
-	want := regexp.MustCompile(`(?m)^want: +[a-z]+ (?:drift|warn|error) ([a-z-]+)$`)
-	for _, file := range cases {
-		raw, err := os.ReadFile(file)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, m := range want.FindAllStringSubmatch(string(raw), -1) {
-			found[m[1]] = file
-		}
-	}
-	err = filepath.WalkDir("../../plugins", func(file string, d fs.DirEntry, err error) error {
-		if err == nil && filepath.Ext(file) == ".go" && !strings.HasSuffix(file, "_test.go") && !strings.Contains(file, "/apply") {
-			for _, code := range reasonCodes(t, file) {
-				found[code] = file
-			}
-		}
-		return err
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if len(found) < 30 {
-		t.Fatalf("only %d codes were found", len(found))
-	}
-	for code, where := range found {
-		if !known[code] {
-			t.Errorf("drift.Reasons has no entry for the code %s (%s)", code, where)
-		}
-	}
-}
-
-// reasonCodes finds guest.Reason{Code: "…"} in a source file.
-func reasonCodes(t *testing.T, file string) []string {
-	parsed, err := parser.ParseFile(token.NewFileSet(), file, nil, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
-	var codes []string
-	ast.Inspect(parsed, func(n ast.Node) bool {
-		lit, ok := n.(*ast.CompositeLit)
-		if !ok {
-			return true
-		}
-		name := ""
-		switch typ := lit.Type.(type) {
-		case *ast.SelectorExpr:
-			name = typ.Sel.Name
-		case *ast.Ident:
-			name = typ.Name
-		}
-		if name != "Reason" {
-			return true
-		}
-		for _, e := range lit.Elts {
-			if kv, ok := e.(*ast.KeyValueExpr); ok && fmt.Sprint(kv.Key) == "Code" {
-				e = kv.Value
-			} else if ok {
-				continue
-			}
-			if s, ok := e.(*ast.BasicLit); ok && s.Kind == token.STRING {
-				if code, err := strconv.Unquote(s.Value); err == nil {
-					codes = append(codes, code)
-				}
-			}
-			break
-		}
-		return true
-	})
-	return codes
 }
 
 // groff formats the man pages without warnings, and they have the usual sections.

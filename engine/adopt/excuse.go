@@ -10,6 +10,8 @@ import (
 
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/catalog/lint"
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/problem"
 )
 
 // Excuse finds the resources of newly written roles that have no effect on the host either, such as a file whose name cron skips. It
@@ -21,8 +23,33 @@ func Excuse(root *os.Root, roles []*Role) (notes []string, err error) {
 	}
 	defer c.Close()
 	findings, _ := lint.Catalog(c, lint.Options{}) // the error concerns only the versions in git
+	return excuse(root, roles, findings)
+}
+
+// ExcuseSkipped is Excuse for the skipped files that only a check of the new roles finds.
+func ExcuseSkipped(root *os.Root, roles []*Role, report *drift.Report) (notes []string, err error) {
+	var findings []catalog.Finding
+	for _, it := range report.Items {
+		warnings := append([]drift.Reason{it.Reason}, it.Warnings...)
+		at := slices.IndexFunc(warnings, func(w drift.Reason) bool { return w.Code == problem.SkippedFile })
+		if at < 0 {
+			continue
+		}
+
+		p := problem.Of(problem.SkippedFile, it.Resource.ID, warnings[at].Text)
+		findings = append(findings, catalog.Finding{Pos: drift.Position{File: manifestOf(root, it.Role)},
+			Rule: lint.RuleSkipped, Message: p.Resource + ": " + p.Fact, Hint: p.Remedy})
+	}
+	return excuse(root, roles, findings)
+}
+
+func manifestOf(root *os.Root, role string) string {
+	return catalog.Locate(root.FS(), path.Join("host-roles", role+".yaml"))
+}
+
+func excuse(root *os.Root, roles []*Role, findings []catalog.Finding) (notes []string, err error) {
 	for _, r := range roles {
-		name, isChanged := catalog.Locate(root.FS(), path.Join("host-roles", r.Name+".yaml")), false
+		name, isChanged := manifestOf(root, r.Name), false
 		if raw, readErr := root.ReadFile(name); readErr != nil || !bytes.Equal(raw, r.YAML()) { // the manifest is older than the role
 			continue
 		}

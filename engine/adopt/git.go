@@ -114,7 +114,7 @@ func (p *proposal) addCheckout(r *Role, dir string) error {
 		x.Set("group", group)
 	}
 	x.setUnless("mode", modeOf(info), "0755")
-	var unmanaged []string
+	unmanaged := slices.Clone(s.Missing) // the host does without them
 	for _, name := range s.Changed() {
 		name = strings.TrimSuffix(name, "/")
 		f := p.m.look(dir + "/" + name)

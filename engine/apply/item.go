@@ -104,7 +104,7 @@ func (r *run) compare(m *member, now *plan.Step, ours bool) {
 	wasUnwell := wasInLoop || s.Decision.Reason.Code == "unhealthy"
 	ours = ours || wasUnwell && (d == nil || d.Verb != drift.Start) // any action, or time, can heal a service
 	ours = ours || s.IsUnit() && failing(s.Decision) && failing(d)
-	isSpared := d != nil && d.Verb == drift.Noop && d.Reason.Code == "not-empty" // a service may write at any time
+	isSpared := d != nil && d.Verb == drift.Noop && d.Reason.Code == plan.ReasonDirectoryKept // a service may write at any time
 	switch reason := now.Observation.Unobservable; {
 	case isSpared:
 		m.finish(drift.Skipped, d.Reason.Text)

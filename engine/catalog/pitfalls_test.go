@@ -56,7 +56,9 @@ func TestPitfalls(t *testing.T) {
 			p, onHost := c.Host("t")
 			if p != nil {
 				for _, r := range p.Resources {
-					onHost = append(onHost, p.Pitfalls(r.ID)...)
+					for _, pitfall := range p.Pitfalls(r.ID) {
+						onHost = append(onHost, pitfall.Finding)
+					}
 				}
 			}
 			for _, found := range [][]catalog.Finding{c.ValidateWithPitfalls(), onHost} {
@@ -82,7 +84,7 @@ func TestUncertainPitfalls(t *testing.T) {
 	p := fixture.Plan(t, dir)
 	for _, r := range p.Resources {
 		if found := p.Pitfalls(r.ID); len(found) != 1 {
-			t.Errorf("%s: %q", r.ID, fixture.Lines(found))
+			t.Errorf("%s: %+v", r.ID, found)
 		}
 	}
 }

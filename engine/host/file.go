@@ -94,6 +94,8 @@ type statReply struct {
 	JobRefused string `json:"job_refused,omitempty"`
 	// JobWarning is another reason why that job may not run, or "".
 	JobWarning string `json:"job_warning,omitempty"`
+	// JobWarningCode is the reason code of JobWarning, unless that is the usual one.
+	JobWarningCode string `json:"job_warning_code,omitempty"`
 	// Overridden is why sshd does not use the content that is declared at the path, or "".
 	Overridden string `json:"overridden,omitempty"`
 	// OverriddenCode is the reason code for Overridden.
@@ -118,6 +120,7 @@ func (r *Reader) fileStat(ctx context.Context, q pathRequest) (statReply, error)
 	reply.Unlisted = r.unlistedSource(ctx, q.Path, s)
 	job, jerr := cron.Describe(ctx, cronHost{liveReader{r}}, q.Path, s)
 	reply.JobStale, reply.JobRefused, reply.JobWarning = job.Stale, job.Refused, job.Warning
+	reply.JobWarningCode = job.WarningCode
 	return reply, cmp.Or(err, cerr, jerr)
 }
 

@@ -65,6 +65,8 @@ type checkoutReply struct {
 	Kept []string `json:"kept,omitempty"`
 	// Incomplete describes what git would provide and an apply does not: submodules, and files that need a filter.
 	Incomplete []string `json:"incomplete,omitempty"`
+	// Missing lists the paths among those that certainly lack their content.
+	Missing []string `json:"missing,omitempty"`
 	// Repairs lists the paths whose owner, group or mode is wrong.
 	Repairs []string `json:"repairs,omitempty"`
 	// Unmanaged lists the paths that are declared so, or that other resources manage. An undo leaves them alone.
@@ -174,6 +176,7 @@ func (r *Reader) gitState(ctx context.Context, q idRequest) (checkoutReply, erro
 		reply.Repairs, reply.Unmanaged = readableNames(s.Repairs, maxChanged), s.Unmanaged
 		reply.Untracked, reply.Kept = readableNames(s.Untracked, maxChanged), readableNames(s.Kept, maxChanged)
 		reply.Incomplete = readableNames(s.Incomplete, maxChanged)
+		reply.Missing = readableNames(s.Missing, maxChanged)
 		for _, name := range s.Shared {
 			claim := t.Claims[name]
 			a := declaredAccess(r.resources[claim.By])

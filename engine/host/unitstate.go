@@ -12,6 +12,7 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/fault"
 	"gyrum.ai/engine/internal/effect/unitlog"
+	"gyrum.ai/engine/internal/manifest/declares"
 )
 
 var unitCapabilities = []Capability{
@@ -97,7 +98,11 @@ func (r *Reader) unit(ctx context.Context, q unitRequest) (unitReply, error) {
 		r.addImplied(ctx, res, &s)
 	}
 	declared := func(name string) bool { return r.resources[res.Type+":"+name] != nil }
-	s.UndeclaredTriggers, s.PartsDown = slices.DeleteFunc(slices.Clone(s.TriggeredBy), declared), slices.DeleteFunc(s.PartsDown, declared)
+	s.UndeclaredTriggers = slices.DeleteFunc(slices.Clone(s.TriggeredBy), declared)
+	s.PartsDown = slices.DeleteFunc(s.PartsDown, func(name string) bool {
+		part := r.resources[res.Type+":"+name]
+		return part != nil && (part.Text("state") == "started" || declares.KeepsDown(part))
+	})
 	fillNil(&s.TriggeredBy, &s.Inputs, &s.StaleInputs)
 	return unitReply(s), err
 }

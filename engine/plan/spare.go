@@ -8,6 +8,9 @@ import (
 	"gyrum.ai/engine/internal/history/undorole"
 )
 
+// ReasonDirectoryKept is the code of the note that a removal spares a directory with other files.
+const ReasonDirectoryKept = "directory-kept"
+
 // isGenerated reports whether gyrum has declared a resource itself, for a removal, an undo or a
 // cleanup.
 func isGenerated(r *drift.Resource) bool { return r.Pruned != "" || undorole.IsTemporary(r.Role) }
@@ -29,7 +32,7 @@ func spareData(s *Step, d *drift.Decision) *drift.Decision {
 	removesDirectory := s.footprint.kind == drift.Directory && !s.footprint.present && d.Reason.Code != "kind-differs"
 	switch {
 	case removesDirectory && obstacle != "":
-		reason := drift.Reason{Code: "not-empty", Text: "it stays, because " + obstacle}
+		reason := drift.Reason{Code: ReasonDirectoryKept, Text: "it stays, because " + obstacle}
 		return &drift.Decision{Verb: drift.Noop, Severity: drift.SeverityWarn, Reason: reason}
 	case d.Blocked != "" && needsForce(s, d):
 		reworded := *d // a cache may share it

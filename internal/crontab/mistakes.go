@@ -12,7 +12,11 @@ import (
 // This file finds what cron accepts without a word, although the job then does not do what it seems to.
 
 // Mistake describes such a part of a job, and its remedy.
-type Mistake struct{ Message, Hint string }
+type Mistake struct {
+	Message, Hint string
+	// IsCertain is set if the job cannot be meant that way.
+	IsCertain bool
+}
 
 // field is one of the five fields of a schedule.
 type field struct {
@@ -73,7 +77,7 @@ func (l Line) IdleSteps() (all []Mistake) {
 		isIdle := s.from <= s.to && s.step > max(1, s.to-s.from)
 		if isIdle && !l.hasInterval(s) {
 			all = append(all, Mistake{fmt.Sprintf("%s matches only the first %s, because steps do not carry over", s.text, s.name),
-				"write that value, or use a systemd timer for a longer interval"})
+				"write that value, or use a systemd timer for a longer interval", false})
 		}
 	}
 	return all
@@ -101,18 +105,18 @@ func (l Line) Mistakes() (all []Mistake) {
 		if s.high == 7 && s.to == 0 { // Sunday has both numbers
 			ranges = fmt.Sprintf("%d-7", s.from)
 		}
-		all = append(all, Mistake{fmt.Sprintf("%s matches no %s, because ranges do not wrap around", s.text, s.name), "write " + ranges})
+		all = append(all, Mistake{fmt.Sprintf("%s matches no %s, because ranges do not wrap around", s.text, s.name), "write " + ranges, true})
 	}
 	if l.lacksDate() {
-		all = append(all, Mistake{"the month never has that day", "correct the date, or turn the job into a comment"})
+		all = append(all, Mistake{"the month never has that day", "correct the date, or turn the job into a comment", false})
 	}
 	command, hasInput := l.ShellCommand()
 	switch end := endOf(command); {
 	case end == inComment:
 	case hasInput && (end == unfinished || l.isCutByAccident(command)):
-		all = append(all, Mistake{"cron ends the command at its first %, and passes the rest as standard input", `write \% for each %`})
+		all = append(all, Mistake{"cron ends the command at its first %, and passes the rest as standard input", `write \% for each %`, end == unfinished})
 	case strings.HasSuffix(command, "\r"):
-		all = append(all, Mistake{"cron takes the carriage return at the end of the line for a part of the command", "use LF line endings, not CRLF"})
+		all = append(all, Mistake{"cron takes the carriage return at the end of the line for a part of the command", "use LF line endings, not CRLF", true})
 	}
 	return all
 }

@@ -54,7 +54,7 @@ func due(in guest.Input) guest.Reason {
 
 // doubt warns of a command that is not due, although its work may not be done.
 func doubt(in guest.Input) *guest.Decision {
-	rerun := "run it again with --rerun " + in.Declared.GetText("id")
+	rerun := "apply with --rerun " + in.Declared.GetText("id")
 	switch doubts := in.Facts.Get("doubts"); {
 	case doubts.Has("unfinished"):
 		return warning.Decision("run-unfinished", "is not due, but its last run failed or was killed; "+rerun+", or give it a new id if its work is complete")

@@ -3,6 +3,7 @@
 package cronjob
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -77,7 +78,8 @@ func Diff(in guest.Input) *guest.Decision {
 	case refused != "" && !slices.Contains(in.Inputs, "user:"+in.Declared.GetText("user")): // the plan may renew the account
 		return guest.ErrorDecision("job-ignored", refused)
 	default:
-		return warning.Decision("job-ignored", guest.Join(refused, "; ", p.Stat.JobWarning()))
+		code := cmp.Or(p.Stat.JobWarningCode(), "job-ignored")
+		return warning.Decision(code, guest.Join(p.Stat.JobWarning(), "; ", refused))
 	}
 	return d
 }

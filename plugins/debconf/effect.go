@@ -19,7 +19,8 @@ func doubt(in guest.Input, question answer.Lines) (code, text string) {
 	owner := in.Declared.GetText("package")
 	isUnknown := !question.Has("type") || question.Has("preseeded")
 	if isUnknown && in.Facts.Get("installed").True() {
-		return "question-unknown", owner + " has no such question, so the answer has no effect; debconf-show " + owner + " lists its questions"
+		return "question-unknown", owner + " has no such question, so the answer has no effect; " +
+			"name one that debconf-show " + owner + " lists, or delete the resource"
 	}
 	offered := question.All("choice")
 	want := valueOf(in.Declared)

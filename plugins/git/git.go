@@ -2,6 +2,8 @@
 package git
 
 import (
+	"cmp"
+
 	"gyrum.ai/plugins/guest"
 	"gyrum.ai/plugins/guest/read"
 	"gyrum.ai/plugins/guest/write"
@@ -74,8 +76,9 @@ func unsupported(p place.Place, c read.Checkout, params guest.Value) *guest.Deci
 	reason := guest.Reason{Code: "checkout-unsupported", Text: c.Unsupported()}
 	if c.Commit() != "" && c.Unusable() == "" {
 		if d := update(p, c, params); d == nil || d.Severity == guest.SeverityWarn {
-			return &guest.Decision{Verb: "noop", Severity: guest.SeverityWarn, Reason: reason,
-				Note: guest.Join("the files are those of the commit, but an update will be blocked", "; ", incomplete(c))}
+			d = warning.Decision("checkout-frozen", c.Unsupported())
+			d.Note = guest.Join("the files are those of the commit, but an update will be blocked", "; ", incomplete(c))
+			return cmp.Or(missing(c), d)
 		}
 	}
 	return &guest.Decision{Verb: "write", Params: params, Reason: reason, Blocked: c.Unsupported(),
@@ -161,11 +164,23 @@ func unchanged(c read.Checkout) *guest.Decision {
 		return &guest.Decision{Verb: "noop", Reason: guest.Reason{Code: "local-changes", Text: "untracked, but ignored by an earlier commit: " + kept},
 			Note: "force does not discard this; list it in unmanaged, or remove it"}
 	}
+	if d := missing(c); d != nil {
+		return d
+	}
 	if text := incomplete(c); text != "" {
 		return &guest.Decision{Verb: "noop", Severity: guest.SeverityWarn, Reason: guest.Reason{Code: "checkout-incomplete", Text: text},
 			Note: "declare a submodule as a git resource; provide other paths in another way, and list them in unmanaged"}
 	}
-	return warning.Decision("overridden", c.Redirected())
+	return warning.Decision("effect-uncertain", c.Redirected()) // the files are verified all the same
+}
+
+// missing returns the problem of a checkout that lacks a part of its commit, or nil.
+func missing(c read.Checkout) *guest.Decision {
+	if len(c.Missing()) == 0 {
+		return nil
+	}
+	return warning.Decision("checkout-missing", "a submodule is empty, or a file is only its Git LFS pointer: "+guest.Words(c.Missing())+
+		"; declare each submodule as a git resource, run git lfs pull there, or list those paths in unmanaged")
 }
 
 func incomplete(c read.Checkout) string {

@@ -44,7 +44,7 @@ func Diff(in guest.Input) *guest.Decision {
 		d.Params, d.Changes = d.Params.WithText("running", running), append(d.Changes, guest.Change{What: "running", From: s.Running(), To: running})
 	}
 	if d.Changes == nil {
-		return warning.Decision("boot-uncertain", s.Warning())
+		return warning.Decision(cmp.Or(s.WarningCode(), "boot-uncertain"), s.Warning())
 	}
 	if s.Unresolved() {
 		warning.Add(d, "/etc/hosts has only the old name, and sudo warns if the new one does not resolve; declare a line there")

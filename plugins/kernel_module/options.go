@@ -45,6 +45,11 @@ func valueOf(parameter string, options []string) (value string) {
 	return value
 }
 
+// valueAtBoot returns the value with which modprobe loads a parameter, from any file.
+func (m module) valueAtBoot(parameter string) string {
+	return valueOf(parameter, wordsOf(m.config.All("options "+m.name)))
+}
+
 // optionSteps returns the steps that change the parameters of a loaded module. They never reload it, because that would destroy its
 // network interfaces or devices. If the kernel will not show whether the module has the new options, a mark remembers that it has not.
 func (m module) optionSteps() []guest.Value {
@@ -54,7 +59,8 @@ func (m module) optionSteps() []guest.Value {
 		parameter, value := answer.Cut(option, "=")
 		switch {
 		case !m.state.Has("running " + parameter):
-			unverifiable = unverifiable || !slices.Contains(m.savedOptions(), option)
+			isKnown := slices.Contains(m.savedOptions(), option) || m.valueAtBoot(parameter) == value
+			unverifiable = unverifiable || !isKnown
 		case !sameValue(m.state.Get("running "+parameter), value) && m.state.Has("writable "+parameter):
 			steps = append(steps, live.Step("set", "parameter", parameter, "value", value))
 		}
@@ -75,16 +81,18 @@ func (m module) optionWarning() *guest.Decision {
 	for _, option := range m.options {
 		parameter, value := answer.Cut(option, "=")
 		running := m.state.Get("running " + parameter)
-		atBoot := valueOf(parameter, wordsOf(m.config.All("options "+m.name)))
+		atBoot := m.valueAtBoot(parameter)
 		switch {
 		case !sameValue(atBoot, value):
-			return warning("overridden", "another file in /etc/modprobe.d or the kernel command line sets "+parameter+" to "+atBoot)
+			return warning("overridden", "another file in /etc/modprobe.d or the kernel command line sets "+parameter+" to "+atBoot+
+				"; remove that option there, or declare its value")
 		case running != "" && !sameValue(running, value):
-			return warning("kernel-differs", "it is loaded with "+parameter+"="+running+remedy)
+			return warning("kernel-outdated", "it is loaded with "+parameter+"="+running+remedy+
+				"; if the value stays, run update-initramfs -u first, or declare that value")
 		}
 	}
 	if m.atBoot && m.state.Has("outdated") {
-		return warning("kernel-differs", "it was loaded before its options changed"+remedy)
+		return warning("kernel-outdated", "it was loaded before its options changed"+remedy)
 	}
 	return nil
 }

@@ -61,7 +61,7 @@ func Diff(in guest.Input) *guest.Decision {
 		d.Changes = append(d.Changes, change)
 	}
 	if d.Changes == nil {
-		return warning.Decision("overridden", s.Warning())
+		return warning.Decision(cmp.Or(s.WarningCode(), "overridden"), s.Warning())
 	}
 	if s.Missing() != "" {
 		d.Needs = []guest.Need{{Kind: guest.NeedFile, Name: s.Missing(), Text: s.Missing() + " does not exist; declare the package locales before this"}}

@@ -2,6 +2,8 @@
 package mount
 
 import (
+	"cmp"
+
 	"gyrum.ai/plugins/guest"
 	"gyrum.ai/plugins/guest/read"
 	"gyrum.ai/plugins/guest/write"
@@ -30,10 +32,10 @@ func Observe(h read.Host, declared guest.Value) guest.Observation {
 func Diff(in guest.Input) *guest.Decision {
 	s := read.Mount{Value: in.Facts}
 	if s.Action() == "" && !s.BootDiffers() && s.Directory() == "" && s.Obstacle() == "" {
-		if s.Pending() != "" {
+		if s.Pending() != "" && s.WarningCode() == "" {
 			return warning.Decision("mount-pending", guest.Join("pending: "+s.Pending(), "; ", s.Warning()))
 		}
-		return warning.Decision("mount-unverified", s.Warning())
+		return warning.Decision(cmp.Or(s.WarningCode(), "mount-unverified"), s.Warning())
 	}
 	d := &guest.Decision{Verb: "write", Params: guest.Object(), Blocked: s.Obstacle(), Note: s.Pending()}
 	warning.Add(d, s.Warning())

@@ -2,6 +2,8 @@
 package nftablestable
 
 import (
+	"cmp"
+
 	"gyrum.ai/plugins/guest"
 	"gyrum.ai/plugins/guest/read"
 	"gyrum.ai/plugins/guest/write"
@@ -44,7 +46,7 @@ func Diff(in guest.Input) *guest.Decision {
 	case len(s.Files()) > 0 || s.Obstacle() != "":
 		d.Reason = guest.Reason{Code: "boot-differs", Text: "the files that load the table at boot differ"}
 	default:
-		return warning.Decision("firewall-gap", s.Warning())
+		return warning.Decision(cmp.Or(s.WarningCode(), "firewall-gap"), s.Warning())
 	}
 	for _, change := range s.Changes() {
 		d.Changes = append(d.Changes, guest.Change{What: change})

@@ -2,6 +2,8 @@
 package sysctl
 
 import (
+	"cmp"
+
 	"gyrum.ai/plugins/guest"
 	"gyrum.ai/plugins/guest/read"
 	"gyrum.ai/plugins/guest/write"
@@ -57,7 +59,7 @@ func Diff(in guest.Input) *guest.Decision {
 		}
 	}
 	if d.Changes == nil && s.Shadowed() != "" {
-		return warning.Decision("overridden", guest.Join(s.Shadowed(), "; ", s.Warning()))
+		return warning.Decision(cmp.Or(s.WarningCode(), "overridden"), guest.Join(s.Shadowed(), "; ", s.Warning()))
 	}
 	if d.Changes == nil {
 		return warning.Decision("boot-uncertain", s.Warning())

@@ -53,7 +53,7 @@ func Diff(in guest.Input) *guest.Decision {
 		return guest.ErrorDecision("unit-file-missing", "its unit file "+u.declared.GetText("unit_file")+" does not exist")
 	}
 	d := u.decide(run, boot)
-	if d == nil {
+	if d == nil || d.Verb == "noop" && d.Severity == guest.SeverityWarn && u.hasPartDown() {
 		return u.defeated()
 	}
 	d.Changes = u.changes(d)

@@ -14,8 +14,9 @@ func (u unit) defeated() *guest.Decision {
 	triggers := slices.DeleteFunc(u.UndeclaredTriggers(), func(name string) bool { return strings.HasSuffix(name, ".timer") && !disabled(u.declared) })
 	switch {
 	case masked(u.Unit):
-	case u.state() == "started" && len(u.PartsDown()) > 0:
-		return warning.Decision("part-down", "is active, but its part "+guest.Words(u.PartsDown())+" does not run; declare that unit too")
+	case u.hasPartDown():
+		return warning.Decision("part-down", "is active, but its part "+guest.Words(u.PartsDown())+
+			" does not run; declare that unit with state: started, or with state: stopped if that is intended")
 	case u.state() == "stopped" && len(triggers) > 0:
 		return warning.Decision("started-by-other", "is stopped, but "+guest.Words(triggers)+" is active and can start it at any time; declare that unit too")
 	case disabled(u.declared) && u.PulledInBy() != "":
@@ -23,3 +24,5 @@ func (u unit) defeated() *guest.Decision {
 	}
 	return nil
 }
+
+func (u unit) hasPartDown() bool { return u.state() == "started" && len(u.PartsDown()) > 0 }

@@ -36,7 +36,7 @@ func Diff(in guest.Input) *guest.Decision {
 		d.Reason = guest.Reason{Code: "default-differs", Text: "/etc/timezone names another zone"}
 		d.Changes = []guest.Change{{What: "update", To: "/etc/timezone"}}
 	default:
-		return warning.Decision("overridden", s.Warning())
+		return warning.Decision(cmp.Or(s.WarningCode(), "overridden"), s.Warning())
 	}
 	if s.Copied() && s.Zone() == "" {
 		warning.Note(d, "/etc/localtime is a file of an unknown zone, which an undo cannot restore")

@@ -2,6 +2,8 @@
 package ufwrule
 
 import (
+	"cmp"
+
 	"gyrum.ai/plugins/guest"
 	"gyrum.ai/plugins/guest/read"
 	"gyrum.ai/plugins/guest/write"
@@ -31,7 +33,7 @@ func Diff(in guest.Input) *guest.Decision {
 	warning.Add(d, s.Warning())
 	switch {
 	case absent && !s.Installed(), len(steps) == 0 && s.Obstacle() == "":
-		return warning.Decision("firewall-gap", s.Warning())
+		return warning.Decision(cmp.Or(s.WarningCode(), "firewall-gap"), s.Warning())
 	case absent:
 		d.Verb, d.Reason = "remove", guest.Reason{Code: "present", Text: "exists, declared absent"}
 	case !s.Exists() && in.Declared.Has("policy"):

@@ -411,6 +411,9 @@ func (c Checkout) Kept() []string { return c.Value.Get("kept").Texts() }
 // Incomplete describes what git would provide and an apply does not: submodules, and files that need a filter.
 func (c Checkout) Incomplete() []string { return c.Value.Get("incomplete").Texts() }
 
+// Missing lists the paths among those that certainly lack their content.
+func (c Checkout) Missing() []string { return c.Value.Get("missing").Texts() }
+
 // Repairs lists the paths whose owner, group or mode is wrong.
 func (c Checkout) Repairs() []string { return c.Value.Get("repairs").Texts() }
 
@@ -651,6 +654,9 @@ func (e EnvFile) JobRefused() string { return e.Value.GetText("job_refused") }
 // JobWarning is another reason why that job may not run, or "".
 func (e EnvFile) JobWarning() string { return e.Value.GetText("job_warning") }
 
+// JobWarningCode is the reason code of JobWarning, unless that is the usual one.
+func (e EnvFile) JobWarningCode() string { return e.Value.GetText("job_warning_code") }
+
 // Overridden is why sshd does not use the content that is declared at the path, or "".
 func (e EnvFile) Overridden() string { return e.Value.GetText("overridden") }
 
@@ -740,6 +746,9 @@ func (h Hostname) Boot() string { return h.Value.GetText("boot") }
 
 // Warning says what may set another name at boot.
 func (h Hostname) Warning() string { return h.Value.GetText("warning") }
+
+// WarningCode is the reason code of Warning, unless that is the usual one of the type.
+func (h Hostname) WarningCode() string { return h.Value.GetText("warning_code") }
 
 // Unresolved is set if /etc/hosts has the running name but not the declared one, and no resource adds that.
 func (h Hostname) Unresolved() bool { return h.Value.Get("unresolved").True() }
@@ -838,6 +847,9 @@ func (l Locale) Obstacle() string { return l.Value.GetText("obstacle") }
 // Warning names a setting that takes precedence over the default.
 func (l Locale) Warning() string { return l.Value.GetText("warning") }
 
+// WarningCode is the reason code of Warning, unless that is the usual one of the type.
+func (l Locale) WarningCode() string { return l.Value.GetText("warning_code") }
+
 // Match is how a file or a symlink compares with what is declared.
 type Match struct{ guest.Value }
 
@@ -926,6 +938,9 @@ func (m Mount) Obstacle() string { return m.Value.GetText("obstacle") }
 // Warning says what gyrum cannot confirm.
 func (m Mount) Warning() string { return m.Value.GetText("warning") }
 
+// WarningCode is the reason code of Warning, unless that is the usual one of the type.
+func (m Mount) WarningCode() string { return m.Value.GetText("warning_code") }
+
 // Pending describes what only the next boot changes in the kernel.
 func (m Mount) Pending() string { return m.Value.GetText("pending") }
 
@@ -973,6 +988,9 @@ func (n Nftables) Obstacle() string { return n.Value.GetText("obstacle") }
 
 // Warning names declared elements that a check does not compare.
 func (n Nftables) Warning() string { return n.Value.GetText("warning") }
+
+// WarningCode is the reason code of Warning, unless that is the usual one of the type.
+func (n Nftables) WarningCode() string { return n.Value.GetText("warning_code") }
 
 // Order is the order of two versions.
 type Order struct{ guest.Value }
@@ -1314,6 +1332,9 @@ func (s Stat) JobRefused() string { return s.Value.GetText("job_refused") }
 // JobWarning is another reason why that job may not run, or "".
 func (s Stat) JobWarning() string { return s.Value.GetText("job_warning") }
 
+// JobWarningCode is the reason code of JobWarning, unless that is the usual one.
+func (s Stat) JobWarningCode() string { return s.Value.GetText("job_warning_code") }
+
 // Overridden is why sshd does not use the content that is declared at the path, or "".
 func (s Stat) Overridden() string { return s.Value.GetText("overridden") }
 
@@ -1359,6 +1380,9 @@ func (s Sysctl) Warning() string { return s.Value.GetText("warning") }
 // Shadowed describes the network interfaces whose own value takes precedence over the running one.
 func (s Sysctl) Shadowed() string { return s.Value.GetText("shadowed") }
 
+// WarningCode is the reason code of Shadowed, unless that is the usual one of the type.
+func (s Sysctl) WarningCode() string { return s.Value.GetText("warning_code") }
+
 // Timezone is the state of the time zone.
 type Timezone struct{ guest.Value }
 
@@ -1383,6 +1407,9 @@ func (t Timezone) Obstacle() string { return t.Value.GetText("obstacle") }
 // Warning names a setting that takes precedence.
 func (t Timezone) Warning() string { return t.Value.GetText("warning") }
 
+// WarningCode is the reason code of Warning, unless that is the usual one of the type.
+func (t Timezone) WarningCode() string { return t.Value.GetText("warning_code") }
+
 // Ufw is the state of a ufw rule or policy.
 type Ufw struct{ guest.Value }
 
@@ -1406,6 +1433,9 @@ func (u Ufw) Obstacle() string { return u.Value.GetText("obstacle") }
 
 // Warning says what defeats the policy without being drift.
 func (u Ufw) Warning() string { return u.Value.GetText("warning") }
+
+// WarningCode is the reason code of Warning, unless that is the usual one of the type.
+func (u Ufw) WarningCode() string { return u.Value.GetText("warning_code") }
 
 // Undeclared lists what is in a directory although no resource declares it.
 type Undeclared struct{ guest.Value }

@@ -72,7 +72,7 @@ func refuseRejectedFiles(t *testing.T, m *managed) {
 		declaredFile("/etc/systemd/system/old.service", "[Service]\nUser=nobody\nPIDFile=/var/run/old.pid\nExecStart=/opt/later\n", "") +
 		declaredFile("/etc/systemd/system/later.service.d/t.conf", "[Service]\nNice=1\n", "parents: true") +
 		"- {type: user, name: late}\n")
-	m.convergeWith("file:/etc/systemd/system/later.service.d/t.conf", "skipped-file") // its unit does not exist yet
+	m.convergeWith("file:/etc/systemd/system/later.service.d/t.conf", "effect-uncertain") // its unit does not exist yet
 }
 
 // judgeOnlyRealUnits declares templates and drop-ins for groups of units, about which systemd can be asked only with an invented name.

@@ -51,7 +51,7 @@ func TestCronRunsDeclaredJobs(t *testing.T) {
 	}
 
 	m.Shell("systemctl stop cron")
-	if o := m.check(); o.code != 0 || !strings.Contains(o.find("cron_job:late").Reason.Text, "cron is not running") {
+	if o := m.check(); o.code != 2 || !strings.Contains(o.find("cron_job:late").Reason.Text, "cron is not running") {
 		t.Errorf("without cron: %s", o)
 	}
 	m.Shell("systemctl start cron")

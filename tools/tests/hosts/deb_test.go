@@ -86,7 +86,7 @@ func TestDebAndFileMode(t *testing.T) {
 		- {type: file, path: /srv/t/own, mode: "0600"}`
 	const modes = "cd /srv/t; stat -c '%a %U' a sub sub/b own /srv/outside"
 	m.resources(`- {type: directory, path: /srv/t, file_mode: "0640"}`)
-	m.warns(map[string]string{"directory:/srv/t": "overridden"})
+	m.warns(map[string]string{"directory:/srv/t": "field-ignored"})
 	m.resources(tree)
 	m.applyPlan()
 	m.printsWords(modes, "640 daemon 700 daemon 640 daemon 600 daemon 604 root")

@@ -58,11 +58,12 @@ func (m *managed) answersQuestions() {
 		m.t.Errorf("the password was recorded: %s", r)
 	}
 
-	m.repairs("echo SET shop/open false | debconf-communicate; echo SET later/password other | debconf-communicate")
+	m.Shell("echo SET shop/open false | debconf-communicate; echo SET later/password other | debconf-communicate")
+	m.convergeWith("debconf:shop/open", "answer-unread") // the package may have read the other answer
 	m.prints("printf 'GET shop/open\nMETAGET shop/open type\nGET later/password\n' | debconf-communicate", "0 true\n0 boolean\n0 "+password)
 	m.reverts("undo", "last")
 	m.prints("echo GET shop/open | debconf-communicate", "0 false")
-	m.applyOnePass()
+	m.convergeWith("debconf:shop/open", "answer-unread")
 	m.declines(`- {type: debconf, package: shop, question: shop/name, password: {secret_ref: "file:/root/password"}}`, "not a password question")
 	m.declines(`- {type: debconf, package: shop, question: shop/goods, value: "a,b"}`, "not among the choices")
 

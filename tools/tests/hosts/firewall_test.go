@@ -205,7 +205,7 @@ func TestNftablesTableFiltersConnections(t *testing.T) {
 	f.converge()
 	f.Shell("nft 'table ip other { chain c { type filter hook input priority 0; policy drop; tcp dport 81 accept; }; }'")
 	f.open("with another table", "81")
-	f.warns(map[string]string{"nftables_table:inet#edge": "firewall-gap"})
+	f.warns(map[string]string{"nftables_table:inet#edge": "port-dropped"})
 }
 
 func TestUFWRulesFilterConnections(t *testing.T) {

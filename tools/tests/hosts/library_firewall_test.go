@@ -46,7 +46,7 @@ values:
 	m.resources(`- {type: nftables_table, family: inet, name: own, rules: "` + opens + `"}`)
 	m.exits(0, m.apply().result, "")
 	admits("22 80 81 8001\n22 80 82 8001")
-	m.warns(map[string]string{"nftables_table:inet#own": "firewall-gap"})
+	m.warns(map[string]string{"nftables_table:inet#own": "overruled"})
 	m.resources("- {type: nftables_table, family: inet, name: own, state: absent}")
 	m.converge()
 

@@ -124,7 +124,7 @@ func TestLimitsOfTypesAreReported(t *testing.T) {
 		m.Write("/etc/systemd/system/hidden.service", "[Service]\nExecStart=/bin/sleep 1d\n")
 		m.Shell("systemctl daemon-reload; systemctl restart hidden")
 		m.prints("systemctl show -P FragmentPath hidden", "/etc/systemd/system/hidden.service")
-		m.convergeWith("systemd_unit:hidden.service", "undeclared-drop-in")
+		m.convergeWith("systemd_unit:hidden.service", "overridden")
 		m.resources("\n\t\t- {type: file, path: /etc/systemd/system/hidden.service, state: absent}" + declared)
 		m.converge()
 		m.prints("systemctl show -P ExecStart hidden | grep -o infinity; systemctl is-active hidden", "infinity\nactive")
@@ -140,7 +140,7 @@ func TestLimitsOfTypesAreReported(t *testing.T) {
 		}
 		m.resources(strings.Replace(dropIn, "a.conf", "a", 1) + `
 		- {type: file, path: /etc/systemd/system/hidden.service.d/env, content: "A=1\n"}`)
-		m.convergeWith("file:/etc/systemd/system/hidden.service.d/a", "overridden")
+		m.convergeWith("file:/etc/systemd/system/hidden.service.d/a", "skipped-file")
 		m.prints("systemctl daemon-reload; systemctl show -P Nice hidden", "0")
 	})
 	t.Run("a command that ends halfway", func(t *testing.T) {

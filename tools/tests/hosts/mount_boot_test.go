@@ -55,7 +55,7 @@ func (m *managed) generatedMountUnit() {
 		m.Shell("mkdir " + dir + "; printf '[Mount]\\nOptions=size=1M\\n' >" + dir + "/o.conf")
 		m.declines(tmpfsAt("/srv/u", "noexec", ""), dir+"/o.conf sets Options=")
 		m.Shell("printf '[Unit]\\nRequires=missing.service\\n' >" + dir + "/o.conf")
-		m.warns(map[string]string{"mount:/srv/u": "mount-unverified"})
+		m.warns(map[string]string{"mount:/srv/u": "lost-at-boot"})
 		m.Shell("rm -r " + dir)
 	}
 

@@ -78,7 +78,8 @@ func (m *managed) judgeMount(c mountcases.Case) (converged bool) {
 	if c.Shared {
 		m.Shell("umount /srv/neighbour")
 	}
-	if o.code != 0 {
+	keepsOption := o.code == 2 && m.check().find("mount:"+c.Path()).Reason.Code == "kernel-outdated" // until the mount below
+	if o.code != 0 && !keepsOption {
 		if c.MustConverge() || m.Shell("cat /etc/fstab") != fstabBefore {
 			m.t.Fatalf("%s: %s\n%s", c, o, m.Shell("cat /etc/fstab"))
 		}

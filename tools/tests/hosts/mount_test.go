@@ -142,7 +142,7 @@ func TestMountsOfImageFiles(t *testing.T) {
 
 	m.Shell("mkdir -p /dev/disk/by-uuid; ln -s $(findmnt -n -o SOURCE /srv/d) /dev/disk/by-uuid/" + uuid)
 	m.resources(disk("UUID="+uuid, "noatime"))
-	if o := m.apply(); o.code != 0 || !strings.Contains(m.check().String(), "discard") {
+	if o := m.apply(); o.code != 2 || !strings.Contains(m.check().String(), "discard") {
 		t.Errorf("an option that a remount keeps: %s\n%s", o, m.check())
 	}
 	m.reverts("undo", "last")

@@ -257,7 +257,7 @@ func (m *managed) anotherTableBesideUFW() {
 	m.converge()
 	defer m.Shell("ufw disable; nft flush ruleset")
 	m.Shell("nft 'table inet other { chain c { type filter hook input priority 0; policy drop; tcp dport 81 accept; }; }'")
-	m.warns(map[string]string{"ufw_rule:default": "firewall-gap"})
+	m.warns(map[string]string{"ufw_rule:default": "port-dropped"})
 	m.Shell("nft add rule inet other c tcp dport 80 accept")
 	m.warns(nil)
 }

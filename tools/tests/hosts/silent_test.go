@@ -38,7 +38,7 @@ func TestAResultOverSSHHidesNothing(t *testing.T) {
 		m.warns(nil)
 
 		m.Shell("echo third-password >/root/password")
-		m.warns(map[string]string{"debconf:shop/password": "answer-unread"})
+		m.warns(map[string]string{"debconf:shop/password": "password-unconfirmed"})
 		m.exits(0, m.Run(command("apply", "--auto-confirm")...), note)
 		m.warns(nil)
 	})

@@ -198,9 +198,9 @@ func TestPruningAndUndoMeetFailures(t *testing.T) {
 
 	story("an edit of a job was overwritten", func(m *managed) {
 		m.resources(kept + "- {type: cron_job, name: nightly, schedule: '@daily', command: /bin/true}")
-		m.exits(0, m.Try(apply))
+		m.exits(2, m.Try(apply), "cron is not running") // the host has none
 		m.Shell("echo '# by hand' >>/etc/cron.d/nightly")
-		m.exits(0, m.Try(apply))
+		m.exits(2, m.Try(apply), "cron is not running")
 		m.resources(kept)
 		m.exits(0, m.Try(apply))
 		m.Shell("test ! -e /etc/cron.d/nightly")

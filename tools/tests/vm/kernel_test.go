@@ -85,10 +85,10 @@ func (g *guest) adoptsSwapAndModules() {
 func (g *guest) repairsSwapAndModules() {
 	g.shell("swapoff /dev/disk/by-id/virtio-empty; rmmod nbd; modprobe --ignore-install eql; rm /etc/modules-load.d/zz-gyrum-dummy.conf")
 	g.declare(strings.NewReplacer("16M", "20M", "priority: 2", "priority: 3", "numdummies=2", "numdummies=3").Replace(swapAndModules))
-	g.ends(g.startGyrum("apply", "--auto-confirm"), 0, "1 host converged")
+	g.ends(g.startGyrum("apply", "--auto-confirm"), 2, "it was loaded before its options changed")
 	g.prints(activeSwap, "8 3\n10 auto\n12 5\n20 auto")
 	g.prints("ls -d /sys/module/eql /sys/module/nbd 2>/dev/null || true; cat /etc/modules-load.d/zz-gyrum-dummy.conf", "/sys/module/nbd\ndummy")
-	g.ends(g.startGyrum("check"), 0, "it was loaded before its options changed")
+	g.ends(g.startGyrum("check"), 2, "it was loaded before its options changed")
 
 	g.gyrum("undo", "--auto-confirm")
 	g.prints(activeSwap, "8 2\n10 auto\n16 auto")

@@ -263,6 +263,18 @@ var shellValue = lazy.Regexp(`(?m)(?:^|[;(])[ \t]*(?:local )?values?=|\$values?\
 // HasShellValue reports whether a script has a variable named value, so that ${value:offset} is a part of that variable.
 func HasShellValue(source string) bool { return shellValue().MatchString(source) }
 
+// HasOwnPlaceholder reports whether a text has a placeholder that is not another program's, as the
+// shell's ${value:2} and Spring's ${host:localhost} are.
+func HasOwnPlaceholder(text string) bool {
+	parsed, _ := parseText(text)
+	return slices.ContainsFunc(parsed.refs, func(r *ref) bool {
+		if r.scope == scopeValue {
+			return !HasShellValue(text)
+		}
+		return r.scope == scopeHost && r.path[0] == "values" || new(Role).has(r)
+	})
+}
+
 // has reports whether a reference begins with something that exists. The shell's ${host:offset} does not.
 func (ro *Role) has(r *ref) bool {
 	switch r.scope {

@@ -24,7 +24,7 @@ func (f *finder) jobs(d *manifest.Declared) {
 				if hasSeveral {
 					m.Message = fmt.Sprintf("in line %d, %s", i+1, m.Message)
 				}
-				f.warn(d, rule, m.Message, m.Hint)
+				f.warn(d, rule, m.Message, m.Hint).IsFact = m.IsCertain
 			}
 		}
 		report(RuleStep, line.IdleSteps())

@@ -31,6 +31,8 @@ func Lasts(rule string) bool { return slices.Contains(lasting, rule) }
 // Finding is a declaration without effect.
 type Finding struct {
 	manifest.Pitfall
+	// IsFact is set if the declaration certainly lacks the effect that its author meant.
+	IsFact bool
 	// WithoutValues is set if the finding holds only in a role that takes no values.
 	WithoutValues bool
 	// AllowedAs is the rule that a comment names to allow the finding, if that is not its own.

@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"gyrum.ai/engine/catalog/internal/expand"
 	"gyrum.ai/engine/catalog/internal/manifest"
@@ -34,15 +35,23 @@ func (f *finder) placeholders(d *manifest.Declared) {
 		}
 		m = action().FindSubmatch(d.Declared)
 		if m != nil {
-			f.warn(d, manifest.RulePlaceholder, fmt.Sprintf("only a template expands {{.values.%s}}", m[1]), fmt.Sprintf(declare, m[1])).WithoutValues = true
+			f.unfilled(d, fmt.Sprintf("only a template expands {{.values.%s}}", m[1]), fmt.Sprintf(declare, m[1]), true)
 		}
 	}
 	if !bytes.Contains(d.Declared, []byte("${")) {
 		return
 	}
 	if p := expand.Placeholder(string(d.Declared)); p != "" {
-		f.warn(d, manifest.RulePlaceholder, p+" stays literal text in a role without values", "declare the role's values, or add values: {}").WithoutValues = true
+		f.unfilled(d, p+" stays literal text in a role without values", "declare the role's values, or add values: {}",
+			expand.HasOwnPlaceholder(strings.ReplaceAll(string(d.Declared), `\n`, "\n")))
 	}
+}
+
+// unfilled reports a placeholder that only a role with values fills in.
+func (f *finder) unfilled(d *manifest.Declared, message, hint string, isFact bool) {
+	found := f.warn(d, manifest.RulePlaceholder, message, hint)
+	found.WithoutValues = true
+	found.IsFact = isFact
 }
 
 // maxScanned is the size of the largest source in which placeholders count.
@@ -69,8 +78,9 @@ func (f *finder) source(d *manifest.Declared, dir *tree.Directory) []byte {
 		literal = cmp.Or(expand.Placeholder(string(raw)), literal)
 	}
 	if literal != "" {
-		f.warn(d, manifest.RulePlaceholder, literal+" stays literal text in "+d.Content.Source,
-			"declare the role's values, and name the file in template in place of source"+orLiteral).WithoutValues = true
+		f.unfilled(d, literal+" stays literal text in "+d.Content.Source,
+			"declare the role's values, and name the file in template in place of source"+orLiteral,
+			action().Match(raw) || expand.HasOwnPlaceholder(string(raw)))
 	}
 	return raw
 }

@@ -8,6 +8,7 @@ import (
 
 	"gyrum.ai/engine/catalog/internal/manifest"
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/internal/manifest/declares"
 	"gyrum.ai/internal/lazy"
 )
 
@@ -44,14 +45,18 @@ func (f *finder) skipped(d *manifest.Declared) {
 	if path.Dir(dir) == "/etc/systemd" && strings.HasSuffix(dir, ".conf.d") {
 		r, known = conf, true
 	}
+
+	// A resource without a content may only protect a file that is there.
+	isMeantToBeRead := !declares.IsSetAside(d.Path) && (d.Content != nil || d.LinkTarget() != "" || d.Traits().Shared)
+	warn := func(message, hint string) { f.warn(d, RuleSkipped, message, hint).IsFact = isMeantToBeRead }
 	switch {
 	case !known || d.Schema.OwnsA(drift.Directory) || forPeople().MatchString(path.Base(d.Path)):
 	case !r.reads().MatchString(path.Base(d.Path)):
-		f.warn(d, RuleSkipped, r.program+" skips a file with this name", "choose a name "+r.names)
+		warn(r.program+" skips a file with this name", "choose a name "+r.names)
 	case r.runs && cannotRun(d):
-		f.warn(d, RuleSkipped, r.program+" skips a file that is not executable", `write mode: "0755"`)
+		warn(r.program+" skips a file that is not executable", `write mode: "0755"`)
 	case r.program == cron.program && isCut(d.Content):
-		f.warn(d, RuleSkipped, "cron skips a file without a line break at its end", "end the content with a line break")
+		warn("cron skips a file without a line break at its end", "end the content with a line break")
 	}
 }
 

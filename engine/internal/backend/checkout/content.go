@@ -68,6 +68,18 @@ func (c *comparison) matches(w workFile, t *tree) bool {
 	return object{"blob", converted}.id() == w.id || c.equalWhenEdited(w, converted) || c.equalWhenEdited(w, blob.data)
 }
 
+// isPointer reports whether a file is a Git LFS pointer in place of the content that it names.
+func (c *comparison) isPointer(w workFile) bool {
+	const start = "version https://git-lfs."
+	mayBe := w.info.Kind == fsys.KindFile && w.info.Size <= maxPointer
+	if !mayBe || c.want.attributesOf(w.name)["filter"] != "lfs" {
+		return false
+	}
+
+	blob, err := c.r.object(w.id, maxPointer)
+	return err == nil && bytes.HasPrefix(blob.data, []byte(start))
+}
+
 // isLargeFile reports whether a file has the content that a Git LFS pointer names.
 func (c *comparison) isLargeFile(w workFile, e entry) bool {
 	pointer, err := c.r.object(e.id, maxPointer)

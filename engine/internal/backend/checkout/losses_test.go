@@ -155,6 +155,13 @@ func TestWhatAnUpdateCannotProvideIsListed(t *testing.T) {
 		}
 	}
 	expect("filter=lfs for logo.png, ident for v.c, submodule lib", "")
+	if got := strings.Join(s.state().Missing, " "); got != "lib logo.png" {
+		t.Errorf("missing %q", got)
+	}
+	shell(t, s.Path, "echo image >logo.png; touch lib/provided")
+	if got := s.state().Missing; len(got) > 0 {
+		t.Errorf("missing %q, although somebody has provided all", got)
+	}
 	s.Claims = map[string]unpack.Claim{"lib": {Whole: true}}
 	shell(t, s.Path, `echo image >logo.png; rm v.c; git checkout -q v.c; printf '1\r\n' >a`)
 	expect("ident for v.c", "modified a (only its line endings), modified v.c (or converted by ident)")

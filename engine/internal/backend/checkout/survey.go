@@ -55,6 +55,9 @@ type State struct {
 	Kept []string
 	// Incomplete describes what git would provide and an update does not, such as "submodule lib".
 	Incomplete []string
+	// Missing lists the paths among those that certainly lack their content: empty submodules, and
+	// pointers of Git LFS.
+	Missing []string
 	// Repairs lists the paths that can be corrected without losing anything: a wrong owner or mode, or a stale index.
 	Repairs []string
 	// Unmanaged lists the claimed paths whose content does not come from the commit alone.

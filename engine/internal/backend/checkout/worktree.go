@@ -59,6 +59,18 @@ func (c *comparison) findIncomplete() {
 		}
 	}
 	slices.Sort(c.Incomplete)
+	slices.Sort(c.Missing)
+}
+
+func isEmpty(parent fsys.ReadDir, name string) bool {
+	dir, err := parent.OpenDir(name)
+	if err != nil {
+		return false
+	}
+	defer dir.Close()
+
+	empty, err := dir.Empty()
+	return err == nil && empty
 }
 
 // isReplaced reports whether another resource takes the place of a path or of a directory above it.
@@ -89,6 +101,9 @@ func (c *comparison) visit(dir fsys.ReadDir, name string, info fsys.Info) (desce
 		if err := c.fence.CheckDir(path.Join(c.Path, name), info); err != nil {
 			return false, err
 		}
+		if want.mode == modeSubmodule && isEmpty(dir, path.Base(name)) {
+			c.Missing = append(c.Missing, name)
+		}
 		c.addLocalRules(dir, name)
 		return c.visitDirectory(name, info), nil
 	}
@@ -100,6 +115,9 @@ func (c *comparison) visit(dir fsys.ReadDir, name string, info fsys.Info) (desce
 	switch {
 	case c.matches(found, c.want):
 		c.checkAccess(name, info)
+		if found.id == want.id && c.isPointer(found) {
+			c.Missing = append(c.Missing, name)
+		}
 		if c.converted[name] = found.id != want.id; found.id == want.id || len(claim.Edits) == 0 {
 			c.clean[name] = info
 		}

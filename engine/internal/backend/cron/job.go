@@ -10,12 +10,15 @@ import (
 	"strings"
 	"time"
 
+	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/engine/internal/backend/fetch"
 	"gyrum.ai/engine/internal/backend/livestate"
 	"gyrum.ai/engine/internal/effect/variables"
 	"gyrum.ai/engine/internal/manifest/declares"
 	"gyrum.ai/internal/passwd"
+	"gyrum.ai/internal/problem"
 	"gyrum.ai/internal/tool"
 )
 
@@ -53,6 +56,8 @@ type Findings struct {
 	Refused string
 	// Warning is another reason why the job may not run.
 	Warning string
+	// WarningCode is its reason code, unless that is the usual one.
+	WarningCode string
 }
 
 // Describe returns the findings about the job that is declared at a path, if there is one. s is what is there.
@@ -90,6 +95,7 @@ func Describe(ctx context.Context, h Host, p string, s files.Stat) (found Findin
 	pid, started := daemon(h)
 	if pid == 0 {
 		if !isThere(h, "/lib/systemd/system/cron.target") { // systemd-cron has no daemon
+			found.WarningCode = withoutDaemon(h)
 			found.Warning = "cron is not running; declare the package cron, and cron.service with state: started"
 		}
 		return found, nil
@@ -119,6 +125,27 @@ func Describe(ctx context.Context, h Host, p string, s files.Stat) (found Findin
 		found.Stale = "cron rejected the file, as it does while " + user + " does not exist"
 	}
 	return found, nil
+}
+
+// withoutDaemon returns the code of the warning that cron is not running.
+func withoutDaemon(h Host) string {
+	for _, res := range h.Resources() {
+		kind, name := res.Owned()
+		isUnit := kind == drift.Unit && name == "cron.service"
+		isRemoved := kind == drift.Package && name == "cron" && declares.Absent(res)
+		switch {
+		case isUnit && res.Text("state") == "started": // its own item has the difference
+			return reasonIgnored
+		case isUnit && declares.KeepsDown(res), isRemoved:
+			return problem.Overruled
+		}
+	}
+
+	// hidepid hides the processes of other users, and a rehearsal does not start cron.
+	if !isThere(h, "/proc/1") || isThere(h, path.Dir(fetch.RehearsalNetwork)) {
+		return reasonIgnored
+	}
+	return reasonBlocked
 }
 
 // isThere reports whether a path is known to lead to something.

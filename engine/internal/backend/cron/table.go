@@ -11,9 +11,14 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/internal/manifest/declares"
 	"gyrum.ai/internal/crontab"
+	"gyrum.ai/internal/problem"
 )
 
-const reasonIgnored = "job-ignored"
+// The codes of the note that a job may not run, and of the problem that it does not.
+const (
+	reasonIgnored = "job-ignored"
+	reasonBlocked = "job-blocked"
+)
 
 // TableWarnings returns what keeps the host from running the jobs that a resource declares as the text of a table, or of a part of one.
 // installed is set if the table has that text already.
@@ -43,27 +48,44 @@ func TableWarnings(h Host, res *drift.Resource, installed bool) (warnings []drif
 			j.hasProfile = true
 		case line.Kind == crontab.Job && slices.Contains(declared, line):
 			j.command, _ = line.ShellCommand()
-			if why := j.obstacleInTable(h, file, line); why != "" {
-				warnings = append(warnings, drift.Reason{Code: reasonIgnored, Text: fmt.Sprintf("in line %d, %s", i+1, why)})
+			code, why := j.obstacleInTable(h, file, line)
+			if why != "" {
+				text := fmt.Sprintf("in line %d, %s", i+1, why)
+				warnings = append(warnings, drift.Reason{Code: code, Text: text, Predicted: !installed})
 			}
 		}
 	}
 	return warnings
 }
 
-func (j job) obstacleInTable(h Host, file string, line crontab.Line) string {
+func (j job) obstacleInTable(h Host, file string, line crontab.Line) (code, text string) {
 	user := cmp.Or(line.User, path.Base(file))
 	if word, _, _ := strings.Cut(strings.ReplaceAll(j.command, "\t", " "), " "); line.User == "" && j.isOnlyAUser(h, word, user) {
-		return "cron takes " + word + " for the job's program, because a user's table has no field for the user; remove it"
+		return reasonBlocked, "cron takes " + word + " for the job's program, because a user's table has no field for the user; remove it"
 	}
-	if why := j.obstacle(h); why != "" || !j.installed {
-		return why
+	if !j.installed {
+		return reasonIgnored, j.obstacle(h)
 	}
+
 	shadow, err := h.Shadow(user)
-	if why := Refusal(shadow, time.Now()); err == nil && why != "" {
-		return "cron does not run the job, because " + why
+	why := Refusal(shadow, time.Now())
+	if err != nil || why == "" {
+		return reasonIgnored, j.obstacle(h)
 	}
-	return ""
+
+	code = reasonBlocked
+	if shadow.Expired(time.Now()) && declaresExpiry(h, user) {
+		code = problem.Overruled
+	}
+	return code, "cron does not run the job, because " + why
+}
+
+// declaresExpiry reports whether the catalog gives a user a date of expiry.
+func declaresExpiry(h Host, user string) bool {
+	return slices.ContainsFunc(h.Resources(), func(res *drift.Resource) bool {
+		kind, name := res.Owned()
+		return kind == drift.User && name == user && cmp.Or(res.Text("expires"), "never") != "never"
+	})
 }
 
 // isOnlyAUser reports whether the first word of a command names an account and no program. Until the job is installed, a package may yet

@@ -6,27 +6,29 @@ import (
 
 	"gyrum.ai/engine/internal/backend/livestate"
 	"gyrum.ai/internal/lazy"
+	"gyrum.ai/internal/problem"
 )
 
 // bootWarning returns what may replace a name at boot, or "". A file that cannot be read counts as empty, which errs towards a warning.
-func bootWarning(r Host, name string) string {
+func bootWarning(r Host, name string) (code, text string) {
 	read := func(p string) string {
 		text, _ := r.ReadSettings(p)
 		return string(text)
 	}
 	cmdline := strings.Fields(read("/proc/cmdline"))
+	inContainer := read("/run/systemd/container") != "" // systemd ignores the command line there
 	for _, word := range cmdline {
-		if other, ok := strings.CutPrefix(word, "systemd.hostname="); ok && other != name {
-			return "the kernel command line has " + livestate.Shown(word) + ", which takes precedence at boot; remove it there"
+		if other, ok := strings.CutPrefix(word, "systemd.hostname="); ok && other != name && !inContainer {
+			return problem.LostAtBoot, "the kernel command line has " + livestate.Shown(word) + ", which takes precedence at boot; remove it there"
 		}
 	}
 	if !cloudInitRuns(r) || Parse(read("/var/lib/cloud/data/previous-hostname")) == name {
-		return ""
+		return "", ""
 	}
 	if preserves(cloudConfig(r)) {
-		return ""
+		return "", ""
 	}
-	return `cloud-init may revert the hostname at boot; declare the file /etc/cloud/cloud.cfg.d/99_hostname.cfg with "preserve_hostname: true"`
+	return "", `cloud-init may revert the hostname at boot; declare the file /etc/cloud/cloud.cfg.d/99_hostname.cfg with "preserve_hostname: true"`
 }
 
 var preserveLine = lazy.Regexp(`(?m)^["']?preserve_hostname["']?[ \t]*:[ \t]+["']?(\w*)`)

@@ -41,6 +41,8 @@ type Reply struct {
 	Boot string `json:"boot"`
 	// Warning says what may set another name at boot.
 	Warning string `json:"warning,omitempty"`
+	// WarningCode is the reason code of Warning, unless that is the usual one of the type.
+	WarningCode string `json:"warning_code,omitempty"`
 	// Unresolved is set if /etc/hosts has the running name but not the declared one, and no resource adds that.
 	Unresolved bool `json:"unresolved,omitempty"`
 }
@@ -63,7 +65,8 @@ func State(ctx context.Context, r Host, res *drift.Resource) (Reply, error) {
 	}
 	boot, err := r.ReadSettings(Path)
 	name := res.Text("name")
-	reply := Reply{Running: livestate.Shown(running), Boot: Parse(string(boot)), Warning: bootWarning(r, name)}
+	reply := Reply{Running: livestate.Shown(running), Boot: Parse(string(boot))}
+	reply.WarningCode, reply.Warning = bootWarning(r, name)
 	hosts, _ := r.ReadSettings("/etc/hosts") // only for a note
 	reply.Unresolved = lists(string(hosts), reply.Running) && !lists(string(hosts), name) && !isAddedToHosts(r, name)
 	return reply, err

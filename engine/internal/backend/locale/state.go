@@ -14,6 +14,8 @@ import (
 	"gyrum.ai/engine/host/fault"
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/internal/backend/livestate"
+	"gyrum.ai/engine/internal/manifest/declares"
+	"gyrum.ai/internal/problem"
 )
 
 const (
@@ -47,6 +49,8 @@ type Reply struct {
 	Obstacle string `json:"obstacle,omitempty"`
 	// Warning names a setting that takes precedence over the default.
 	Warning string `json:"warning,omitempty"`
+	// WarningCode is the reason code of Warning, unless that is the usual one of the type.
+	WarningCode string `json:"warning_code,omitempty"`
 }
 
 type declared struct {
@@ -217,11 +221,16 @@ func (s *survey) lookAtDefault() {
 		}
 	}
 	s.Lang = cmp.Or(s.Lang, none)
-	for _, p := range append(paths, "/etc/environment") {
+
+	paths = append(paths, "/etc/environment")
+	for _, p := range paths {
 		text, _ := s.r.ReadSettings(p) // only for a warning
 		if all := Variable(string(text), "LC_ALL"); s.Default && all != "" && Normal(all) != Normal(s.Name) {
 			s.Warning = "LC_ALL=" + all + " in " + p + " takes precedence over LANG; remove it there"
 		}
+	}
+	if s.Warning != "" && declares.Writes(s.r.Resources(), "LC_ALL", paths...) {
+		s.WarningCode = problem.Overruled
 	}
 }
 

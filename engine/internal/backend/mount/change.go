@@ -290,10 +290,7 @@ func (c *changer) lingering() []string {
 	if c.now == nil {
 		return nil
 	}
-	return slices.DeleteFunc(c.changedData(c.saved, c.now), func(option string) bool {
-		_, reported := c.live.options().value(nameOf(option))
-		return !reported || slices.ContainsFunc(c.dataOf(*c.now), func(o string) bool { return nameOf(o) == nameOf(option) })
-	})
+	return c.stillInEffect(c.changedData(c.saved, c.now))
 }
 
 // notePending adds options to those that may not be in effect before the next mount.

@@ -172,8 +172,20 @@ func (p *point) compareOptions() error {
 	pending, err := p.r.Readback("pending " + p.path)
 	if pending.Output != "" && pending.Input == livestate.Digest(p.instance()) {
 		p.warn("the kernel does not confirm the change of " + pending.Output + "; " + p.whenInEffect())
+		if kept := p.stillInEffect(split(pending.Output)); len(kept) > 0 {
+			p.defeat("kernel-outdated", "it is still mounted with the deleted option "+strings.Join(kept, ",")+
+				"; reboot, or unmount it and apply again")
+		}
 	}
 	return err
+}
+
+// stillInEffect returns those of some options that the kernel reports, and the declaration lacks.
+func (p *point) stillInEffect(list []string) []string {
+	return slices.DeleteFunc(list, func(option string) bool {
+		_, reported := p.live.options().value(nameOf(option))
+		return !reported || slices.ContainsFunc(p.dataOf(*p.now), func(o string) bool { return nameOf(o) == nameOf(option) })
+	})
 }
 
 func (p *point) whenInEffect() string {

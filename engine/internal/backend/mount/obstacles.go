@@ -150,6 +150,7 @@ func (p *point) spareMachine() error {
 	}
 	p.Action, p.Lacks, p.MissingSource, p.Discards = "", "", "", false
 	p.Unproven, p.AlsoChanges, p.Bare, p.rehearsed = "", "", false, true
+	p.WarningCode = ""
 	p.Warning = "a rehearsal changes only the entry in " + Fstab + ", so it does not show whether the mount works"
 	return nil
 }

@@ -35,6 +35,8 @@ type Reply struct {
 	Obstacle string `json:"obstacle,omitempty"`
 	// Warning says what gyrum cannot confirm.
 	Warning string `json:"warning,omitempty"`
+	// WarningCode is the reason code of Warning, unless that is the usual one of the type.
+	WarningCode string `json:"warning_code,omitempty"`
 	// Pending describes what only the next boot changes in the kernel.
 	Pending string `json:"pending,omitempty"`
 	// Unproven lists new options for which an apply unmounts and mounts, unless the kernel confirms them after a remount.

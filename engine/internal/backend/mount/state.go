@@ -121,6 +121,9 @@ func (p *point) refuse(format string, args ...any) {
 // warn records the first warning.
 func (p *point) warn(text string) { p.Warning = cmp.Or(p.Warning, text) }
 
+// defeat records why the declaration is certainly without effect, in place of any other warning.
+func (p *point) defeat(code, text string) { p.WarningCode, p.Warning = code, text }
+
 // isEssential reports whether the running system cannot do without the files at the path.
 func (p *point) isEssential() bool { return slices.Contains(system, p.path) }
 

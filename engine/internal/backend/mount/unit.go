@@ -10,6 +10,7 @@ import (
 	"gyrum.ai/engine/host/fault"
 	"gyrum.ai/engine/internal/backend/livestate"
 	"gyrum.ai/engine/internal/systemdpath"
+	"gyrum.ai/internal/problem"
 	"gyrum.ai/internal/unitfile"
 )
 
@@ -95,7 +96,8 @@ func (p *point) checkDependencies(finder *unitfile.Finder, settings unitfile.Set
 		case p.BootDiffers:
 			p.MissingUnit = cmp.Or(p.MissingUnit, unit)
 		default:
-			p.warn("it depends on " + unit + ", which does not exist, so the next boot cannot mount it")
+			p.defeat(problem.LostAtBoot, "it depends on "+unit+", which does not exist, so the next boot cannot mount it; "+
+				"declare that unit, or remove the dependency")
 		}
 	}
 }

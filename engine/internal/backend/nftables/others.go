@@ -1,11 +1,14 @@
 package nftables
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
 
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/internal/manifest/declares"
+	"gyrum.ai/internal/problem"
 )
 
 // inputPolicies returns the policies of the filter chains that a listing has on the input hook.
@@ -19,21 +22,22 @@ func inputPolicies(listing string) (policies []string) {
 }
 
 // otherTableWarning names another table that drops incoming packets for a port which the listing
-// of a table accepts, or returns "".
+// of a table accepts, if there is one.
 // A packet must pass the chains of all tables.
-func otherTableWarning(ctx context.Context, r Host, own Table, live string) string {
+func otherTableWarning(ctx context.Context, r Host, own Table, live string) drift.Reason {
 	if len(inputPolicies(live)) == 0 {
-		return ""
+		return drift.Reason{}
 	}
 	return OtherTableWarning(ctx, r, []Table{own}, acceptedPorts(live))
 }
 
 // OtherTableWarning is otherTableWarning for ports that some tables accept. A port can have a
 // protocol, as in 53/udp.
-func OtherTableWarning(ctx context.Context, r Host, own []Table, accepted []string) string {
+func OtherTableWarning(ctx context.Context, r Host, own []Table, accepted []string) (note drift.Reason) {
 	if len(accepted) == 0 {
-		return ""
+		return note
 	}
+
 	for _, other := range r.LoadedTables(ctx) {
 		overlaps := func(t Table) bool {
 			return other.Family == t.Family || other.Family == "inet" || t.Family == "inet" && strings.HasPrefix(other.Family, "ip")
@@ -47,20 +51,37 @@ func OtherTableWarning(ctx context.Context, r Host, own []Table, accepted []stri
 		if isRemoved || !slices.Contains(inputPolicies(rules), "drop") {
 			continue
 		}
+
+		// A host may close IPv6 as a whole on purpose.
+		mayBeIntended := other.Family == "ip6" && slices.ContainsFunc(own, Table.SeesIPv4)
+		isOfCatalog := declared != nil || isInOtherResources(r, other)
 		for _, entry := range accepted {
 			port, protocol, _ := strings.Cut(entry, "/")
-			if declared != nil && overlooksIn(protocol, rules, port) {
-				return "the " + other.String() + " of the role " + declared.Role +
-					" drops incoming packets for the port " + port +
-					", so accepting it here has no effect; open it there too"
-			}
-			if declared == nil && !slices.Contains(strings.FieldsFunc(rules, isNoDigit), port) {
-				return "the undeclared " + other.String() + " drops incoming packets by default and does not name the port " + port +
+			drops := overlooksIn(protocol, rules, port)
+			effect := " drops incoming packets for the port " + port + ", so accepting it here has no effect; open it there too"
+			switch {
+			case drops && declared != nil:
+				text := "the " + other.String() + " of the role " + declared.Role + effect
+				note = cmp.Or(note, drift.Reason{Code: problem.Overruled, Text: text})
+			case drops && isOfCatalog:
+				note = cmp.Or(note, drift.Reason{Code: problem.Overruled, Text: "the " + other.String() + effect})
+			case drops && !mayBeIntended:
+				text := "the undeclared " + other.String() + effect + ", or remove that table"
+				return drift.Reason{Code: "port-dropped", Text: text}
+			case declared == nil && !slices.Contains(strings.FieldsFunc(rules, isNoDigit), port):
+				text := "the " + other.String() + " drops incoming packets by default and does not name the port " + port +
 					", so accepting it here may have no effect; open it there too, or remove that table"
+				note = cmp.Or(note, drift.Reason{Text: text})
 			}
 		}
 	}
-	return ""
+	return note
+}
+
+// isInOtherResources reports whether the catalog has a table as rules of ufw, or in nftables.conf.
+func isInOtherResources(r Host, t Table) bool {
+	isOfUFW := slices.Contains(FilterTables[:], t) && slices.ContainsFunc(r.Resources(), declaresUFW)
+	return isOfUFW || declares.Writes(r.Resources(), t.String(), serviceScript)
 }
 
 // declarationOf returns the resource that declares a table, or nil.
@@ -95,7 +116,7 @@ func acceptedPorts(listing string) (ports []string) {
 			isOtherHook = !inputHook().MatchString(line)
 		}
 		before, rest, found := strings.Cut(line, " dport ")
-		if isOtherHook || !found || !strings.Contains(rest, " accept") {
+		if isOtherHook || !found || !strings.Contains(rest, " accept") || onlyLoopback().MatchString(line) {
 			continue
 		}
 		end := " "

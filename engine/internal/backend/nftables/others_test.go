@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/problem"
 )
 
 // withFirewall is a host that has loaded a declared table inet firewall.
@@ -50,9 +51,42 @@ func TestADeclaredTableClosesAPortOfAnother(t *testing.T) {
 	} {
 		host := withFirewall{rules: chain("input", "drop", usual+c.other), state: c.state}
 		got := otherTableWarning(t.Context(), host, Table{"inet", "app"}, c.own)
-		if (got != "") != c.warns || c.warns && !strings.Contains(got,
+		if (got.Code == problem.Overruled) != c.warns || (got.Text != "") != c.warns || c.warns && !strings.Contains(got.Text,
 			"of the role firewall drops incoming packets for the port 80,") {
-			t.Errorf("%+v: the warning is %q", c, got)
+			t.Errorf("%+v: the warning is %+v", c, got)
+		}
+	}
+}
+
+// besideTable is a host that has loaded a table, which no nftables_table declares.
+type besideTable struct {
+	withFirewall
+	table     Table
+	resources []*drift.Resource
+}
+
+func (h besideTable) LoadedTables(context.Context) []Table { return []Table{h.table} }
+
+func (h besideTable) Resources() []*drift.Resource { return h.resources }
+
+func TestOnlyAPortThatTheHostCertainlyDropsIsAProblem(t *testing.T) {
+	const opens = "tcp dport 80 accept"
+	conf := &drift.Resource{Declared: []byte(`{"path":"/etc/nftables.conf","block":"table inet other {}"}`)}
+	for _, c := range []struct {
+		family, own, other, want string
+		resources                []*drift.Resource
+	}{
+		{"inet", opens, "tcp dport 22 accept", "port-dropped", nil},
+		{"ip", opens, "udp dport 80 accept", "port-dropped", nil},
+		{"ip6", opens, "", "", nil},
+		{"inet", opens, "ip saddr 10.0.0.0/8 accept", "", nil},
+		{"inet", `iif "lo" ` + opens, `iif "lo" accept`, "", nil},
+		{"inet", opens, "", problem.Overruled, []*drift.Resource{conf}},
+	} {
+		host := besideTable{withFirewall{rules: input("drop", c.other)}, Table{c.family, "other"}, c.resources}
+		got := otherTableWarning(t.Context(), host, Table{"inet", "app"}, input("accept", c.own))
+		if got.Code != c.want {
+			t.Errorf("%+v: the warning is %+v", c, got)
 		}
 	}
 }

@@ -58,6 +58,8 @@ type Reply struct {
 	Obstacle string `json:"obstacle,omitempty"`
 	// Warning names declared elements that a check does not compare.
 	Warning string `json:"warning,omitempty"`
+	// WarningCode is the reason code of Warning, unless that is the usual one of the type.
+	WarningCode string `json:"warning_code,omitempty"`
 }
 
 type declaredTable struct {
@@ -123,10 +125,10 @@ func State(ctx context.Context, r Host, res *drift.Resource) (Reply, error) {
 		if set := UncomparedSet(t.rules); set != "" {
 			reply.Warning = "a check does not notice if the declared elements of the dynamic set " + set + " are deleted; put them into a set of their own"
 		}
-		reply.Warning = cmp.Or(reply.Warning, otherTableWarning(ctx, r, t.Table, live))
-		if unflushed := unflushedWarning(r, res); unflushed != "" {
-			reply.Warning = strings.TrimSuffix(unflushed+"; also, "+reply.Warning, "; also, ")
-		}
+		other := otherTableWarning(ctx, r, t.Table, live)
+		warnings := []string{other.Text, unflushedWarning(r, res), reply.Warning}
+		reply.WarningCode = other.Code
+		reply.Warning = strings.Join(slices.DeleteFunc(warnings, func(text string) bool { return text == "" }), "; also, ")
 	}
 	if len(reply.Rules) > maxEarlierRules {
 		reply.Rules = ""

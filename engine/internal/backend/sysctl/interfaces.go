@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"gyrum.ai/internal/problem"
 )
 
 var (
@@ -26,7 +28,7 @@ type network struct {
 }
 
 // shadowed describes the interfaces whose own value defeats that of a parameter for all interfaces, or returns "".
-func (h network) shadowed(key, value string) string {
+func (h network) shadowed(key, value string) (code, text string) {
 	if key == Key(Forward) {
 		key = "net/ipv4/conf/all/forwarding"
 	}
@@ -34,7 +36,7 @@ func (h network) shadowed(key, value string) string {
 	want, err := strconv.ParseInt(value, 0, 64)
 	v4 := scope == "net/ipv4/conf" && slices.Contains(highestWins, name)
 	if err != nil || !v4 && (scope != "net/ipv6/conf" || !slices.Contains(interfaceWins, name)) {
-		return ""
+		return "", ""
 	}
 	var interfaces []string
 	dirs, _ := h.glob("/proc/sys/" + scope + "/*") // the caller has read a file there, and interfaces come and go
@@ -55,12 +57,32 @@ func (h network) shadowed(key, value string) string {
 		}
 	}
 	if len(interfaces) == 0 {
-		return ""
+		return "", ""
 	}
 	which := interfaces[0]
 	if len(interfaces) > 1 {
 		which += " and other interfaces"
 	}
-	return "on " + which + ", the interface's own value takes precedence; declare " +
-		strings.ReplaceAll(scope, "/", ".") + "." + strings.ReplaceAll(interfaces[0], ".", "/") + "." + name + " too"
+
+	prefix := strings.ReplaceAll(scope, "/", ".") + "."
+	text = "on " + which + ", the interface's own value takes precedence; declare " +
+		prefix + strings.ReplaceAll(interfaces[0], ".", "/") + "." + name + " too"
+	if !h.isDefeated(scope, name, want) {
+		return problem.Uncertain, text
+	}
+	return "", text + ", and " + prefix + "default." + name + " for new interfaces"
+}
+
+// isDefeated reports whether an interface's own value is certainly against a declared one for all.
+func (h network) isDefeated(scope, name string, want int64) bool {
+	switch {
+	case name == "disable_ipv6":
+		return want == 1
+	case strings.HasSuffix(name, "_redirects"):
+		// Each interface begins with 1. With the default, a role that cannot know their names has declared
+		// all that it can, and the next boot may bring the rest.
+		return want == 0 && !h.declared(scope+"/default/"+name)
+	}
+	// Network managers turn IPv6's features off in the kernel, and provide them themselves.
+	return scope == "net/ipv4/conf" || want == 0
 }

@@ -20,7 +20,7 @@ func TestShadowed(t *testing.T) {
 		{"net/ipv6/conf/all/accept_ra", "0", "accept_ra=1", "eth0/1.accept_ra"},
 		{"net/ipv6/conf/all/accept_ra", "0", "accept_ra=1 disable_ipv6=1", ""},
 	} {
-		got := network{
+		_, got := network{
 			glob: func(p string) ([]string, error) {
 				return []string{path.Dir(p) + "/default", path.Dir(p) + "/eth0.1", path.Dir(p) + "/lo"}, nil
 			},
@@ -34,6 +34,27 @@ func TestShadowed(t *testing.T) {
 		}.shadowed(c[0], c[1])
 		if !strings.Contains(got, c[3]) || c[3] == "" && got != "" {
 			t.Errorf("%q: %q", c, got)
+		}
+	}
+}
+
+func TestOnlyACertainValueOfAnInterfaceIsAProblem(t *testing.T) {
+	for _, c := range []struct {
+		scope, name      string
+		want             int64
+		hasDefault, isIt bool
+	}{
+		{"net/ipv4/conf", "rp_filter", 1, true, true},
+		{"net/ipv4/conf", "send_redirects", 0, false, true},
+		{"net/ipv4/conf", "send_redirects", 0, true, false},
+		{"net/ipv6/conf", "accept_ra", 0, true, true},
+		{"net/ipv6/conf", "accept_ra", 2, false, false},
+		{"net/ipv6/conf", "disable_ipv6", 1, true, true},
+		{"net/ipv6/conf", "disable_ipv6", 0, false, false},
+	} {
+		h := network{declared: func(string) bool { return c.hasDefault }}
+		if h.isDefeated(c.scope, c.name, c.want) != c.isIt {
+			t.Errorf("%+v: got the opposite", c)
 		}
 	}
 }

@@ -52,6 +52,8 @@ type Reply struct {
 	Warning string `json:"warning,omitempty"`
 	// Shadowed describes the network interfaces whose own value takes precedence over the running one.
 	Shadowed string `json:"shadowed,omitempty"`
+	// WarningCode is the reason code of Shadowed, unless that is the usual one of the type.
+	WarningCode string `json:"warning_code,omitempty"`
 }
 
 // parameter is a declared kernel parameter.
@@ -172,7 +174,7 @@ func State(_ context.Context, r livestate.Host, res *drift.Resource) (Reply, err
 		reply.RunningDiffers = last != livestate.Loaded(p.running, running)
 		return reply, err
 	case p.live && p.present:
-		reply.Shadowed = network{r.Glob, r.ReadSettings, func(key string) bool {
+		reply.WarningCode, reply.Shadowed = network{r.Glob, r.ReadSettings, func(key string) bool {
 			return slices.ContainsFunc(parameters(r), func(other parameter) bool { return other.key == key })
 		}}.shadowed(p.key, running)
 	}

@@ -14,6 +14,8 @@ import (
 	"gyrum.ai/engine/host/fault"
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/internal/backend/livestate"
+	"gyrum.ai/engine/internal/manifest/declares"
+	"gyrum.ai/internal/problem"
 )
 
 const (
@@ -40,6 +42,8 @@ type Reply struct {
 	Obstacle string `json:"obstacle,omitempty"`
 	// Warning names a setting that takes precedence.
 	Warning string `json:"warning,omitempty"`
+	// WarningCode is the reason code of Warning, unless that is the usual one of the type.
+	WarningCode string `json:"warning_code,omitempty"`
 }
 
 // Linked returns the zone that a target of /etc/localtime names, or "".
@@ -111,6 +115,9 @@ func State(_ context.Context, r livestate.Host, res *drift.Resource) (Reply, err
 		if tz = strings.TrimPrefix(tz, ":"); tz != Path && !same(strings.TrimPrefix(tz, zones)) {
 			reply.Warning = "TZ in /etc/environment takes precedence in login sessions and cron jobs; remove it there"
 		}
+	}
+	if reply.Warning != "" && declares.Writes(r.Resources(), "TZ", "/etc/environment") {
+		reply.WarningCode = problem.Overruled
 	}
 	return reply, nil
 }

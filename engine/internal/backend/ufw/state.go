@@ -44,6 +44,8 @@ type Reply struct {
 	Obstacle string `json:"obstacle,omitempty"`
 	// Warning says what defeats the policy without being drift.
 	Warning string `json:"warning,omitempty"`
+	// WarningCode is the reason code of Warning, unless that is the usual one of the type.
+	WarningCode string `json:"warning_code,omitempty"`
 }
 
 const ufwUnit = "ufw.service"
@@ -279,7 +281,13 @@ func describePolicy(ctx context.Context, r Host, h *ufwHost, after *Saved, reply
 	}
 	_, foreign, err := ufwInputs(r, after)
 	if h.own.Previous == "" {
-		reply.Obstacle, reply.Warning = cmp.Or(reply.Obstacle, foreign), ufwWarning(ctx, r, h)
+		reply.Obstacle = cmp.Or(reply.Obstacle, foreign)
+
+		warning := nftables.OtherTableWarning(ctx, r, nftables.FilterTables[:], allowedPorts(h.set))
+		if !drift.IsProblemCode(warning.Code) {
+			warning = cmp.Or(drift.Reason{Text: ufwWarning(r, h)}, warning)
+		}
+		reply.WarningCode, reply.Warning = warning.Code, warning.Text
 	}
 	return err
 }

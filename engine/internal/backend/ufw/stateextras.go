@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/internal/backend/livestate"
-	"gyrum.ai/engine/internal/backend/nftables"
 )
 
 // ufwExtras has, for one address family, the rules outside ufw's chains that its files add.
@@ -127,7 +126,7 @@ func revertExtras(ctx context.Context, w Writer, h *ufwHost, before [2]Live) err
 }
 
 // ufwWarning describes what defeats an enabled ufw without being drift, or returns "".
-func ufwWarning(ctx context.Context, r Host, h *ufwHost) string {
+func ufwWarning(r Host, h *ufwHost) string {
 	conf, _ := r.ReadSettings("/etc/nftables.conf")
 	if r.IsWanted("sysinit.target", "nftables.service") && strings.Contains(withoutComments(string(conf)), "flush ruleset") {
 		return "nftables.service is enabled and flushes ufw's rules; disable it, or remove flush ruleset from /etc/nftables.conf"
@@ -139,8 +138,7 @@ func ufwWarning(ctx context.Context, r Host, h *ufwHost) string {
 	if slices.Sort(ports); len(ports) > 0 {
 		return "ports that Docker publishes bypass ufw: " + strings.Join(livestate.Abridged(slices.Compact(ports)), ", ") + "; publish them on 127.0.0.1, filter them in the chain DOCKER-USER, or allow them if they are public"
 	}
-	own := []nftables.Table{{Family: "ip", Name: "filter"}, {Family: "ip6", Name: "filter"}}
-	return nftables.OtherTableWarning(ctx, r, own, allowedPorts(h.set))
+	return ""
 }
 
 // allowedPorts returns the single ports, and the ends of the ranges, that the declared rules open for incoming connections.

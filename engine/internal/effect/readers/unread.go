@@ -13,17 +13,12 @@ import (
 	"gyrum.ai/engine/internal/backend/sysctl"
 	"gyrum.ai/engine/internal/manifest/declares"
 	"gyrum.ai/engine/internal/systemdpath"
-	"gyrum.ai/internal/lazy"
+	"gyrum.ai/internal/problem"
 	"gyrum.ai/internal/services"
 	"gyrum.ai/internal/unitfile"
 )
 
 // This file finds the declared files that no program reads, although their place shows that one should.
-
-const reasonSkipped = "skipped-file"
-
-// setAside matches the names of files that are for people, or are switched off on purpose.
-var setAside = lazy.Regexp(`^(\.|README)|\.(disabled?|off|bak|old|orig|dist|example|sample|template)$`)
 
 // Unread returns the warning about a resource's file that its program never reads.
 func (s *Survey) Unread(ctx context.Context, res *drift.Resource, willChange bool) []drift.Reason {
@@ -34,17 +29,18 @@ func (s *Survey) Unread(ctx context.Context, res *drift.Resource, willChange boo
 	if file == sysctl.ConfPath {
 		return s.unreadSysctlConf(ctx, res, willChange)
 	}
-	text := ""
+
+	warning := drift.Reason{Code: problem.SkippedFile, Predicted: willChange}
 	switch {
 	case !systemdpath.Holds(file):
-		text = s.missedPattern(ctx, res, file)
+		warning.Text = s.missedPattern(ctx, res, file)
 	case !willChange: // otherwise the apply may bring the unit
-		text = s.missingUnit(file)
+		warning = drift.Reason{Code: problem.Uncertain, Text: s.missingUnit(file)} // it may be meant to wait
 	}
-	if text == "" || setAside().MatchString(path.Base(file)) {
+	if warning.Text == "" || declares.IsSetAside(file) {
 		return nil
 	}
-	return []drift.Reason{{Code: reasonSkipped, Text: text}}
+	return []drift.Reason{warning}
 }
 
 // missingUnit describes a drop-in of a unit that does not exist, and returns "" for any other file.

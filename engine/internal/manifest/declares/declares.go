@@ -36,6 +36,12 @@ func StaysStopped(res *drift.Resource) bool {
 	return res.Traits().OwnsA(drift.Unit) && res.Text("state") == "stopped" && !isTrue(res, "enabled")
 }
 
+// KeepsDown reports whether a unit is declared stopped, masked or disabled.
+func KeepsDown(res *drift.Resource) bool {
+	enabled, isDeclared := Enabled(res)
+	return res.Text("state") == "stopped" || isDeclared && !enabled
+}
+
 // Enabled reports whether a unit is declared to start at boot, and whether it is declared either way.
 func Enabled(res *drift.Resource) (enabled, isDeclared bool) {
 	return isTrue(res, "enabled"), canonical.Members(res.Declared).Get("enabled") != nil || isTrue(res, "masked")

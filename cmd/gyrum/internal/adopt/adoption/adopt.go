@@ -136,7 +136,7 @@ func (t *Target) Adopt(ctx context.Context, things []string, role string, own ..
 	}
 	result.Notes = append(result.Notes, notes...)
 	if len(result.Written) > 0 {
-		if err := t.prove(ctx, result, roles); err != nil {
+		if err := t.prove(ctx, root, result, roles); err != nil {
 			return nil, err
 		}
 	}
@@ -265,7 +265,7 @@ func (t *Target) writeRoles(root *os.Root, roles []*adopt.Role, write func(*os.R
 }
 
 // prove checks the new roles.
-func (t *Target) prove(ctx context.Context, result *Result, roles []*adopt.Role) error {
+func (t *Target) prove(ctx context.Context, root *os.Root, result *Result, roles []*adopt.Role) error {
 	e, err := t.OpenHost()
 	if err != nil {
 		return err
@@ -301,5 +301,8 @@ func (t *Target) prove(ctx context.Context, result *Result, roles []*adopt.Role)
 		}
 	}
 	acceptUnits(ctx, e, result, report, selection)
-	return nil
+
+	notes, err := adopt.ExcuseSkipped(root, roles, report)
+	result.Notes = append(result.Notes, notes...)
+	return err
 }

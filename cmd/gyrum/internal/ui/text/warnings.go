@@ -64,7 +64,8 @@ func warningsOf(it drift.Item) []drift.Reason {
 }
 
 // unmadeChanges are the codes of the notes which say that an apply does not make a declared change.
-var unmadeChanges = []string{pending.Reason, "once-changed", "answer-unread", "replica", "not-empty", "still-provided"}
+var unmadeChanges = []string{pending.Reason, "once-changed", "answer-unread", "password-unconfirmed", "replica",
+	"directory-kept", "still-provided"}
 
 // UnrelatedNotes returns the items of a plan that an apply only counts, by id. They have nothing but
 // notes about a role that the plan does not change.
