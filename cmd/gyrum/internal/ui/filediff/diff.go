@@ -157,6 +157,9 @@ func secretStart(line string) int {
 // placeholderLine matches a line whose whole value is a placeholder for a secret.
 var placeholderLine = lazy.Regexp(`^.\s*["']?[\w.-]+["']?\s*[:=]\s*["']?` + placeholderText + `["']?[,;]?\s*$`)
 
+// aptPin matches the fields of apt_preferences(5) that are named like a secret code.
+var aptPin = lazy.Regexp(`(?i)^.Pin(:\s*(release|origin|version|source-version)\s|-Priority:)`)
+
 // variable turns the name of a setting into that of a variable.
 var variable = strings.NewReplacer("-", "_", ".", "_")
 
@@ -176,6 +179,8 @@ func HideSecrets(lines []string) {
 		case l[0] == '@', placeholderLine().MatchString(l):
 		case key:
 			lines[i] = l[:1] + "(hidden)"
+		case aptPin().MatchString(l):
+			lines[i] = catalog.Conceal(l)
 		default:
 			if at := secretStart(l); at >= 0 && !isPlainSetting(l) {
 				lines[i] = catalog.Conceal(l[:at]) + "(hidden)"

@@ -17,6 +17,11 @@ func TestHideSecrets(t *testing.T) {
 		"+url = postgres://app:${secret:db|url}@db/app": "",
 		"+host=db password=${secret:db} port=5432":      "",
 		"+pwd = ${secret:db}\r":                         "",
+		"+Pin: release n=backports":                     "",
+		"-Pin: version 1.2*":                            "",
+		`+Pin: origin "repo.example.org"`:               "",
+		"+Pin-Priority: 1001":                           "",
+		"+Pin: 1234 5678":                               "+Pin: (hidden)",
 		"+password:":                                    "",
 	} {
 		if want == "" {
