@@ -125,3 +125,20 @@ func TestAFailingWebhookDoesNotRepeatTheMail(t *testing.T) {
 		}
 	}
 }
+
+func TestAHeartbeatForAnUnknownCheckFails(t *testing.T) {
+	n := newNotifier(t, "")
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		t.Log(io.WriteString(w, r.URL.Query().Get("answer")))
+	}))
+	defer server.Close()
+
+	for answer, isDelivered := range map[string]bool{
+		"OK": true, "": true, "OK+(rate+limited)": true, "%7B%22ok%22:true%7D": true, "OK+(not+found)": false,
+	} {
+		output, err := n.run(server.URL+"/?answer="+answer, "", "--heartbeat")
+		if (err == nil) != isDelivered || strings.Contains(output, "correct heartbeat_url") == isDelivered {
+			t.Errorf("%q: %v: %s", answer, err, output)
+		}
+	}
+}

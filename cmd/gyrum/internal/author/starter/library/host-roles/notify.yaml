@@ -1,5 +1,5 @@
 role: notify
-version: 1
+version: 2
 description: Alerts of the scheduled check, by webhook and mail, and a ping for a dead man's switch.
 values:
   # catalog.yaml also needs check_schedule, and notify: /usr/local/sbin/gyrum-notify
