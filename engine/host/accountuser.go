@@ -302,7 +302,15 @@ func (w *Writer) userChange(ctx context.Context, q userChangeRequest) (done, err
 			u.Locked = &locked
 		}
 	}
-	return w.changeAccount(own, "user_change", nil, func() error { return w.cfg.Accounts.ChangeUser(ctx, u) })
+
+	before, err := w.r.cfg.Accounts.UserEntry(d.Name)
+	return w.changeAccount(own, "user_change", err, func() error {
+		err := w.cfg.Accounts.ChangeUser(ctx, u)
+		if u.UID == nil {
+			return err
+		}
+		return errors.Join(err, w.handOverCrontab(d.Name, before.UID)) // usermod can fail after the new uid
+	})
 }
 
 func (w *Writer) userRemove(ctx context.Context, q ownRequest) (done, error) {
