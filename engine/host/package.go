@@ -9,7 +9,6 @@ import (
 	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host/fault"
 	"gyrum.ai/engine/internal/pkgdb"
-	"gyrum.ai/internal/advice"
 )
 
 // Packages answers questions about packages. Its errors are faults (package fault). A database that cannot be read is
@@ -258,9 +257,8 @@ func (r *Reader) packageSimulate(ctx context.Context, q simulateRequest) (simula
 	})
 	installed, pending := r.declaredDebs(ctx)
 	s, err := r.cfg.Packages.Simulate(pkgdb.Keeping(ctx, installed), change, others...)
-	lacksDependency := err == nil && !change.Absent && s.Reason != nil && s.Reason.Code == "broken"
-	if lacksDependency && len(pending) > 0 {
-		err = fault.New(fault.Unavailable, "it may need the declared file of %s, which is not installed yet: %w", advice.Some(pending, 5), s.Reason)
+	if err == nil {
+		err = r.undecided(ctx, change, s, pending)
 	}
 	fillNil(&s.Installs, &s.Upgrades, &s.Downgrades, &s.Removes)
 	return simulationReply(s), err
