@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"path"
 	"slices"
-	"unicode/utf8"
 
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
@@ -66,9 +65,7 @@ func (r *Reader) unkeptOf(paths []string, total *int64) string {
 		switch {
 		case err != nil:
 			return "gyrum cannot read all of it"
-		case !utf8.ValidString(p):
-			return "gyrum keeps no copy of a file whose name is not UTF-8"
-		case s.Kind == fsys.KindDirectory:
+		case s.Kind == fsys.KindDirectory && isRecordable(p, s):
 			continue
 		}
 		if reason := r.unkept(p, s, total); reason != "" {
@@ -138,7 +135,7 @@ func (w *Writer) keepEntries(e Effect, paths []string, added []unconfirmed.Entry
 	for _, p := range slices.Backward(paths) {
 		s, err := w.r.tree.Stat(p)
 		isRestorable := s.Kind == fsys.KindFile || s.Kind == fsys.KindDirectory || s.Kind == fsys.KindSymlink
-		if err == nil && isRestorable && utf8.ValidString(p) {
+		if err == nil && isRestorable && isRecordable(p, s) {
 			entries = append(entries, w.keepEntry(own, p, s))
 		}
 	}
