@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
@@ -26,6 +27,19 @@ func (e *Engine) seen() baseline.Seen {
 		return baseline.Seen{}
 	}
 	return baseline.Seen{CacheDir: e.store.Cache(), StateDir: e.StateDir()}
+}
+
+// lastMatched returns a function for host.ReadConfig.LastMatched, which reads the baseline once.
+func (e *Engine) lastMatched() func(id string) drift.Resource {
+	records := sync.OnceValue(func() map[string]baseline.Record {
+		b, err := e.baseline.Read(e.machine.Reading().FS, e.StateDir())
+		if err != nil || e.config.Image {
+			return nil
+		}
+		maps.Copy(b.Records, e.seen().Read(b))
+		return b.Records
+	})
+	return func(id string) drift.Resource { return records()[id].Resource(id) }
 }
 
 // originsOfCheck implements plan.Options.Origins for a check.

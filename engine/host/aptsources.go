@@ -5,8 +5,9 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/files"
-	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/engine/host/fault"
+	"gyrum.ai/engine/internal/format/deb822"
+	"gyrum.ai/internal/outcome"
 )
 
 // aptHost implements aptfiles.Host.
@@ -24,15 +25,72 @@ func (r aptHost) AptVersion(ctx context.Context) (string, error) {
 
 // sourceLists is an optional interface of Packages.
 type sourceLists interface {
-	// Unlisted returns the components of a source file for which apt's last update has left no package list.
-	Unlisted(ctx context.Context, file string) []string
+	// Unlisted returns the components of a source file that have no package list, if apt may have
+	// tried to fetch them. hasFailed is set if it certainly has.
+	Unlisted(ctx context.Context, file string) (components []string, hasFailed bool)
 }
 
-// unlistedSource names what apt could not fetch of the repository that a resource declares at a path, or returns "".
-func (r *Reader) unlistedSource(ctx context.Context, p string, s files.Stat) string {
+// unlistedSource names what apt lacks of the repository that a resource declares at a path, or
+// returns "".
+func (r *Reader) unlistedSource(ctx context.Context, p string) (names string, hasFailed bool) {
 	lists, real := r.cfg.Packages.(sourceLists)
-	if res := r.byPath[p]; !real || s.Kind != fsys.KindFile || res == nil || !res.Traits().Checks(drift.ConflictRepository) || res.Text("state") == absent {
+	res := r.byPath[p]
+	if !real || res == nil || !res.Traits().Checks(drift.ConflictRepository) || res.Text("state") == absent {
+		return "", false
+	}
+
+	components, hasFailed := lists.Unlisted(ctx, p)
+	return strings.Join(components, ", "), hasFailed
+}
+
+// unfetchedSource returns a warning if a declared source lacks a list that apt may never have tried
+// to fetch, or "".
+func (r *Reader) unfetchedSource(res *drift.Resource) string {
+	names, hasFailed := r.unlistedSource(context.Background(), pathOf(res))
+	if names == "" || hasFailed {
 		return ""
 	}
-	return strings.Join(lists.Unlisted(ctx, p), ", ")
+	return "apt has no package list for " + names + " yet; run apt-get update"
+}
+
+// sourceTrier is optional for a PackageWriter. See dpkg.Manager.TrySource.
+type sourceTrier interface {
+	TrySource(ctx context.Context, source []byte) (isAccepted bool, rejection string, err error)
+}
+
+// testSource returns an error if a resource would replace a source file by one whose signature apt
+// rejects. apt would keep its old lists, so that nobody notices the end of the updates. A source
+// that is rejected already may change apart from its key, since the plan may bring the remedy.
+func (w *Writer) testSource(ctx context.Context, res *drift.Resource, content []byte) error {
+	trier, real := w.cfg.Packages.(sourceTrier)
+	inImage := w.cfg.Offline != nil && w.cfg.Offline()
+	if !real || !res.Traits().Checks(drift.ConflictRepository) || inImage || w.r.cfg.Undoing {
+		return nil
+	}
+
+	old, err := w.r.readSettings(pathOf(res))
+	if err != nil || len(old) == 0 {
+		return err
+	}
+	_, rejection, err := trier.TrySource(ctx, content)
+	if err != nil || rejection == "" {
+		return err
+	}
+
+	if keysOf(old) == keysOf(content) {
+		wasAccepted, _, err := trier.TrySource(ctx, old)
+		if err != nil || !wasAccepted {
+			return err
+		}
+	}
+	why := "apt cannot verify the repository with the declared key; correct key, uris or suites: " + rejection
+	return fault.New(fault.Invalid, "%s", outcome.Refused(why))
+}
+
+// keysOf returns the values of Signed-By in a .sources file.
+func keysOf(source []byte) (keys string) {
+	for fields := range deb822.Stanzas(string(source)) {
+		keys += fields["signed-by"]
+	}
+	return keys
 }

@@ -42,13 +42,13 @@ func (r *Reader) Doubts() func(res *drift.Resource, verb drift.Verb) []drift.Rea
 		case removes:
 			add("still-needed", survey().Warning(res, false))
 		case r.cfg.Undoing:
-		case declaresDeb(res) && verb == "":
-			add("url-changed", r.changedURL(res))
-		case declaresDeb(res):
+		case declaresDeb(res) && verb != "":
 			add("", r.unkeptBuild(res))
 		case res.Text("state") == absent && verb == "":
 			add("still-needed", survey().Warning(res, true))
 			all = append(all, r.readers.OfAbsence(context.Background(), res)...)
+		case res.Traits().Checks(drift.ConflictRepository) && verb == "":
+			add("effect-uncertain", r.unfetchedSource(res))
 		case givesGroups(res) && verb == "":
 			all = missingGroups(r, res)
 		case slices.Contains(res.Traits().Restores, "transient") && verb == "":
@@ -62,6 +62,7 @@ func (r *Reader) Doubts() func(res *drift.Resource, verb drift.Verb) []drift.Rea
 		case editsPart(res) && verb == "":
 			all = variables.LaterLine(liveReader{r}, res)
 		case res.Traits().Render == drift.RenderEnv:
+			add("quotes-misread", r.misreadEnv(res))
 			add(problem.Overridden, variables.LaterFile(liveReader{r}, res))
 		}
 		return all

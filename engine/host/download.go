@@ -33,7 +33,7 @@ var downloadCapabilities = []Capability{
 	},
 }
 
-// maxChanged is how many changed entries of an archive a reply names.
+// maxChanged is how many changed or extra entries of an archive a reply names.
 const maxChanged = 20
 
 // declaredDownload is the declared record of a download.
@@ -83,7 +83,10 @@ func (r *Reader) downloadState(ctx context.Context, res *drift.Resource) (downlo
 	if err != nil {
 		return downloadReply{}, err
 	}
-	return r.findDownload(ctx, d, s)
+
+	reply, err := r.findDownload(ctx, d, s)
+	reply.URLChanged = reply.Found == match && r.hasChangedURL(res)
+	return reply, err
 }
 
 // findDownload compares what is at the path of a download with its digest.
@@ -124,10 +127,7 @@ func (r *Reader) unpackedState(ctx context.Context, d declaredDownload) (downloa
 		return reply, nil
 	}
 	removal, err := target.PlanRemoval(r.tree)
-	reply.Extra, reply.Refused = readableNames(removal.Extra, maxEntries), removal.Refused
-	if len(removal.Extra) > maxEntries {
-		reply.Refused = "it has too many other files to list; move them away, or declare a directory with state: absent and force: true"
-	}
+	reply.Extra, reply.Refused = readableNames(removal.Extra, maxChanged), removal.Refused
 	return reply, err
 }
 
@@ -161,8 +161,12 @@ func (w *Writer) download(ctx context.Context, q downloadRequest) (done, error) 
 	if err != nil {
 		return done{}, err
 	}
+	if w.r.differsOnlyInURL(ctx, res, owner) {
+		return done{}, w.verifyURL(ctx, res)
+	}
+
 	e := Effect{Resource: res.ID, Name: "download", Target: q.Path}
-	return done{}, w.contentEffect(ctx, e, func() error {
+	err = w.contentEffect(ctx, e, func() error {
 		get := func(to io.Writer) error { return w.fetch(ctx, d, to) }
 		if !d.Unpack {
 			w.keepTree(e)
@@ -170,6 +174,22 @@ func (w *Writer) download(ctx context.Context, q downloadRequest) (done, error) 
 		}
 		return w.tree.Spool(q.Path, get, func(content *io.SectionReader) error { return w.unpack(ctx, e, d, content, owner) })
 	})
+	if err != nil {
+		return done{}, err
+	}
+	return done{}, w.recordURL(res)
+}
+
+// differsOnlyInURL reports whether a download has its content and this mode and owner, but a new
+// URL. After an error it reports false, so that the download is replaced.
+func (r *Reader) differsOnlyInURL(ctx context.Context, res *drift.Resource, want files.Owner) bool {
+	s, err := r.tree.Stat(pathOf(res))
+	if err != nil || !r.hasChangedURL(res) || (files.Owner{Mode: s.Mode, UID: s.UID, GID: s.GID}) != want {
+		return false
+	}
+
+	state, err := r.downloadState(ctx, res)
+	return err == nil && state.URLChanged
 }
 
 // fetch writes the content of a download, and returns an error unless it has the declared digest.

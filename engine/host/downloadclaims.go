@@ -64,6 +64,9 @@ func (r *Reader) withClaim(ctx context.Context, c unpack.Claim, res *drift.Resou
 		c.Edits = append(c.Edits, part.Remove)
 	case edits:
 		c.Edits = append(c.Edits, part.Put)
+	case gone && res.Traits().Render == drift.RenderDownload:
+		inner, _ := r.archiveAt(ctx, pathOf(res), "").PlanRemoval(r.tree) // it fails for a single file
+		c.Whole, c.Absent, c.Force = true, true, inner.Extra == nil
 	case gone:
 		c.Whole, c.Absent, c.Force = true, true, kind != fsys.KindDirectory || res.Enables("force")
 	case kind == fsys.KindDirectory && !res.Enables("only_declared"), res.Traits().Render == drift.RenderContent && res.Content == nil && declared.Get("content") == nil:

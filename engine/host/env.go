@@ -119,8 +119,12 @@ func (r *Reader) envFile(ctx context.Context, res *drift.Resource) (envFileReply
 		return envFileReply{}, err
 	}
 	reply := envFileReply{Unresolved: unresolved(declared)}
-	if reply.statReply, err = r.describe(p, s); err != nil || s.Kind != fsys.KindFile {
+	if reply.statReply, err = r.describe(p, s); err != nil {
 		return reply, err
+	}
+	if s.Kind != fsys.KindFile {
+		reply.Refused = r.refusedEnv(ctx, res, nil)
+		return reply, nil
 	}
 	if s.Size > envfile.MaxSize {
 		reply.Readable, reply.Damage = true, envfile.TooLarge
@@ -142,6 +146,9 @@ func (r *Reader) envFile(ctx context.Context, res *drift.Resource) (envFileReply
 		reply.Private, reply.Size, reply.Digest = true, nil, r.keyed(raw)
 	}
 	compareVars(&reply, envfile.Read(raw), declared)
+	if !reply.Same {
+		reply.Refused = r.refusedEnv(ctx, res, raw)
+	}
 	return reply, nil
 }
 

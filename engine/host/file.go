@@ -117,7 +117,9 @@ func (r *Reader) fileStat(ctx context.Context, q pathRequest) (statReply, error)
 		why := r.sshd.Override(ctx, res)
 		reply.Overridden, reply.OverriddenCode = why.Text, why.Code
 	}
-	reply.Unlisted = r.unlistedSource(ctx, q.Path, s)
+	if names, hasFailed := r.unlistedSource(ctx, q.Path); hasFailed {
+		reply.Unlisted = names
+	}
 	job, jerr := cron.Describe(ctx, cronHost{liveReader{r}}, q.Path, s)
 	reply.JobStale, reply.JobRefused, reply.JobWarning = job.Stale, job.Refused, job.Warning
 	reply.JobWarningCode = job.WarningCode
@@ -302,6 +304,9 @@ func (w *Writer) replace(ctx context.Context, name string, q replaceRequest,
 			return w.replaceStreamed(e, t, large, owner)
 		}
 		content, err := declared(ctx, res)
+		if err == nil {
+			err = w.testSource(ctx, res, content)
+		}
 		if err == nil {
 			e.After, err = w.digestReplacing(q.Path, found, content)
 		}

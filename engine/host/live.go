@@ -92,6 +92,9 @@ func (r liveReader) Readback(name string) (livestate.Readback, error) {
 }
 
 func (w liveWriter) RecordReadback(name, input, output string) error {
+	w.recording.Lock()
+	defer w.recording.Unlock()
+
 	all, err := w.r.readbacks()
 	if err != nil {
 		return err

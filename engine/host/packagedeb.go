@@ -37,6 +37,7 @@ func (r *Reader) addDebOrigin(res *drift.Resource, s *PackageState) (err error) 
 	if exists, _, _ := r.own.Exists(kept); exists { // only root sees it, and only root can undo
 		s.KeptDeb = kept
 	}
+	s.URLChanged = s.DebDigest == res.Text("sha256") && r.hasChangedURL(res)
 	s.Reinstall = r.cfg.Undoing && !isDeb(res) && declaresVersion(res)
 	return nil
 }
@@ -122,6 +123,9 @@ func (w *Writer) planPackage(ctx context.Context, c PackageChange) *plannedPacka
 	}
 	installed := s.DebDigest == p.res.Text("sha256") && (c.Version == "" || c.Version == s.Version)
 	p.result.Err, p.needsFile, p.Reinstall = err, isDeb(p.res) && !installed, s.Reinstall
+	if err == nil && installed && s.URLChanged {
+		p.result.Err = w.verifyURL(ctx, p.res)
+	}
 	return p
 }
 

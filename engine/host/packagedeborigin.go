@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/backend/livestate"
 	"gyrum.ai/engine/internal/pkgdb"
 )
 
@@ -34,28 +33,6 @@ func (r *Reader) installedDeb(ctx context.Context, name string) (PackageState, s
 	s, _ := r.cfg.Packages.Package(ctx, name)
 	digest, _ := r.debDigest(name, s)
 	return s, digest
-}
-
-// urlRecord returns the name of the readback that has the digest of a package's last URL, and that of the file which it served.
-func urlRecord(res *drift.Resource) string { return "url " + res.ID }
-
-// recordURL notes that the declared URL has served the declared file.
-func (w *Writer) recordURL(res *drift.Resource) error {
-	inImage := w.cfg.Offline != nil && w.cfg.Offline()
-	if res.Text("url") == "" || inImage {
-		return nil
-	}
-	return liveWriter{liveReader{w.r}, w}.RecordReadback(urlRecord(res), res.Text("url"), res.Text("sha256"))
-}
-
-// changedURL returns a warning if the declared file of a package came from another URL than the declared one, or "".
-func (r *Reader) changedURL(res *drift.Resource) string {
-	last, _ := liveReader{r}.Readback(urlRecord(res)) // only for a warning
-	if res.Text("url") == "" || last.Output != res.Text("sha256") || last.Input == livestate.Digest(res.Text("url")) {
-		return ""
-	}
-	return "url has changed, but sha256 is still that of the installed file; update sha256, or, if the file has only moved, delete " +
-		debsDir + "/" + res.Text("name") + " to have it installed from there"
 }
 
 // unkeptBuild returns a warning if an undo would need a repository to bring back the installed version of a package, or "".

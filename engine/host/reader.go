@@ -20,6 +20,7 @@ import (
 	"gyrum.ai/engine/internal/backend/livestate"
 	"gyrum.ai/engine/internal/effect/readers"
 	"gyrum.ai/engine/internal/effect/sshd"
+	"gyrum.ai/engine/internal/effect/variables"
 	"gyrum.ai/engine/internal/firewall"
 	"gyrum.ai/engine/internal/history/withheld"
 	"gyrum.ai/engine/internal/program"
@@ -64,6 +65,9 @@ type ReadConfig struct {
 	Prober Prober
 	// Labels is nil for a host without SELinux support.
 	Labels Labels
+	// LastMatched returns the declaration that the host last matched, or an empty resource. It may
+	// be nil.
+	LastMatched func(id string) drift.Resource
 	// Undoing is set for the temporary catalog of an undo. Only there may a file of another user be replaced by a copy of itself.
 	Undoing bool
 	// Unconfirmed is set if replaced secrets are kept, encrypted, until the apply is confirmed.
@@ -101,14 +105,15 @@ type Reader struct {
 	formerOnce sync.Once
 	withheld   *withheld.Secrets
 	// lineTexts has files in which resources manage lines.
-	lineTexts texts
-	listings  listings
-	answers   answers
-	projects  compose.Cache
-	managed   managedPaths
-	logged    inputLogCache
-	sshd      *sshd.Server
-	readers   *readers.Survey
+	lineTexts  texts
+	listings   listings
+	answers    answers
+	projects   compose.Cache
+	managed    managedPaths
+	containers variables.Containers
+	logged     inputLogCache
+	sshd       *sshd.Server
+	readers    *readers.Survey
 	// made and ignored are those of Spare.
 	made    func() []string
 	ignored func(p string, folder bool) bool
@@ -197,6 +202,7 @@ func (r *Reader) CloseFolders() {
 	r.answers.forget()
 	r.projects.Forget()
 	r.managed.forget()
+	r.containers.Forget()
 	r.sshd.Forget()
 	r.tree.DirCache.Forget()
 	r.own.DirCache.Forget()

@@ -56,14 +56,31 @@ func TestAnInterruptedRemovalGoesOn(t *testing.T) {
 		for _, dir := range []string{"/opt", "/opt/app", "/opt/app/bin"} {
 			s.fs.AddDir(dir, 0o755, 0, 0)
 		}
-		for _, name := range []string{".gitignore", ".gyrum-download", "bin/app", "run"} {
+		list := "digest for 0:0 serial=1 0755=\"bin\"\n"
+		for _, name := range []string{".gitignore", "bin/app", "run"} {
 			s.fs.AddFile("/opt/app/"+name, "", 0o644)
+			list += fmt.Sprintf("0644 0 \"sum\" %q\n", name)
 		}
+		s.fs.AddFile("/opt/app/.gyrum-download", list, 0o644)
+
 		s.power.Cut(cut)
 		s.do("download_remove", `{"path":"/opt/app"}`)
 		s.power.Restore()
 		s.begin(absent)
 		s.want(s.do("download_remove", `{"path":"/opt/app"}`), "{}")
+	}
+}
+
+// A file can appear after the plan.
+func TestTheRemovalOfAnArchiveSparesOtherFiles(t *testing.T) {
+	s := newStage(t, declare(`{"type":"download","id":"download:/opt/app","path":"/opt/app","state":"absent"}`))
+	s.fs.AddDir("/opt", 0o755, 0, 0)
+	s.fs.AddDir("/opt/app", 0o755, 0, 0)
+	s.fs.AddFile("/opt/app/.gyrum-download", "digest for 0:0 serial=1\n", 0o644)
+	s.fs.AddFile("/opt/app/data", "rows", 0o644)
+
+	if got := s.do("download_remove", `{"path":"/opt/app"}`); !strings.Contains(got, `"busy"`) {
+		t.Errorf("got %s", got)
 	}
 }
 

@@ -51,6 +51,9 @@ type WriteConfig struct {
 // Writer performs the effects of the write side. It reports each effect before and after it happens, and runs the
 // daemon-reloads that effects make necessary. Effects on different resources may run at the same time.
 type Writer struct {
+	// recording is held while the readbacks change, since groups run at the same time.
+	recording sync.Mutex
+
 	r        *Reader
 	cfg      WriteConfig
 	tree     files.WriteTree // for the paths of resources

@@ -107,6 +107,9 @@ func (s *Step) changesInput() bool {
 	if s.footprint.mount != "" {
 		return s.mountState().Action != "" // its entry in fstab is no input
 	}
+	if s.Decision.Reason.Code == "url-differs" {
+		return false // the same file is only fetched again
+	}
 	switch s.Decision.Verb {
 	case drift.Run:
 		return s.footprint.kind == "" // a command is an input by its id

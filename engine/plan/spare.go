@@ -23,12 +23,7 @@ func spareData(s *Step, d *drift.Decision) *drift.Decision {
 		return d
 	}
 
-	obstacle, _, _ := strings.Cut(d.Blocked, "; ")                    // the rest is advice for the author of a manifest
-	isCleanup := strings.HasPrefix(s.Resource.Role, undorole.Cleanup) // its confirmed plan names such files
-	if canonical.Members(d.Params).Get("extra") != nil && !isCleanup {
-		obstacle = "it has files that are not from its archive"
-	}
-
+	obstacle, _, _ := strings.Cut(d.Blocked, "; ") // the rest is advice for the author of a manifest
 	removesDirectory := s.footprint.kind == drift.Directory && !s.footprint.present && d.Reason.Code != "kind-differs"
 	switch {
 	case removesDirectory && obstacle != "":

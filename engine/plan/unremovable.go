@@ -5,7 +5,6 @@ import (
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/engine/internal/history/kinds"
 	"gyrum.ai/internal/subpath"
 )
 
@@ -41,11 +40,8 @@ func (s *Step) removesTrees() bool {
 	}
 
 	params := canonical.Members(s.Decision.Params)
-	switch {
-	case s.footprint.present: // with only_declared, the directory first gets its mode and owner
+	if s.footprint.present { // with only_declared, the directory first gets its mode and owner
 		return params.Get("remove") != nil && len(canonical.Members(params.Get("from"))) == 0
-	case kinds.Of(&s.Resource) == kinds.Download: // the list of an archive vouches for its own files
-		return params.Get("extra") != nil
 	}
 	return true
 }

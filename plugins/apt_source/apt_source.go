@@ -29,7 +29,8 @@ func Diff(in guest.Input) *guest.Decision {
 	d, refused := file.Diff(in), place.FromInput(in).Stat.Refused()
 	switch unlisted := place.FromInput(in).Stat.Unlisted(); {
 	case d == nil && refused == "" && unlisted != "":
-		return warning.Decision("source-unusable", "apt has no package list for "+unlisted+"; apt-get update shows why")
+		return warning.Decision("source-unusable", "apt's last update got no package list for "+unlisted+
+			"; run apt-get update, and correct uris, suites, components or key if that fails again")
 	case refused == "":
 	case len(in.Inputs) > 0: // the plan removes or changes the other file
 		if d != nil && d.Blocked == refused {

@@ -30,6 +30,8 @@ func Diff(in guest.Input) *guest.Decision {
 		return p.InTheWay("write", params, kind)
 	case state.Found() != "match":
 		return replace(p, state, params, source)
+	case state.URLChanged():
+		return fetchAgain(p, params, source)
 	}
 	d := p.OrACL(p.Metadata())
 	if d != nil && d.Verb == "chown" && kind == place.Directory {
@@ -57,14 +59,27 @@ func replace(p place.Place, state read.Download, params guest.Value, source gues
 	return p.Rewrite(params, guest.Object(), reason, change, source)
 }
 
-// removeUnpacked returns the decision to remove the directory of an archive. What else is in it is a parameter, so that a confirmed
-// plan does not cover a file that appears later.
+// fetchAgain returns the decision for the declared content that came from another URL.
+func fetchAgain(p place.Place, params guest.Value, source guest.Change) *guest.Decision {
+	const text = "the url has changed, but sha256 has not"
+	if p.Metadata() != nil {
+		return p.Rewrite(params, guest.Object(), guest.Reason{Code: "content-differs", Text: text},
+			guest.Change{What: "replace"}, source)
+	}
+	return p.Rewrite(params, guest.Object(), guest.Reason{Code: "url-differs", Text: text},
+		guest.Change{What: "verify", To: source.To})
+}
+
+// removeUnpacked returns the decision to remove the directory of an archive. Anything else in it
+// blocks that, since it may be the application's data.
 func removeUnpacked(p place.Place, state read.Download) *guest.Decision {
 	d := &guest.Decision{Verb: "remove", Params: guest.Record("kind", place.Directory), Changes: []guest.Change{{What: "remove", To: "unpacked archive"}},
 		Reason: guest.Reason{Code: "present", Text: "exists, declared absent"}, Blocked: state.Refused()}
-	if extra := state.Extra(); len(extra) > 0 {
-		d.Params = d.Params.With("extra", guest.Strings(extra))
-		d.Changes = append(d.Changes, guest.Change{What: "also remove", To: strings.Join(extra, ", ")})
+	if extra := state.Extra(); len(extra) > 0 && d.Blocked == "" {
+		d.Reason = guest.Reason{Code: "not-empty", Text: "declared absent, but it also has " + strings.Join(extra, ", ")}
+		d.Blocked = "it has files that are not from its archive (" + strings.Join(extra, ", ") + "); move them away, " +
+			"or delete them too with {type: directory, path: " + p.Path() + ", state: absent, force: true} " +
+			"in place of the download"
 	}
 	if state.Found() == "foreign" {
 		d.Blocked = "gyrum has not unpacked " + p.Path() + ", and does not remove it; check it and move it away"

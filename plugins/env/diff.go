@@ -16,6 +16,9 @@ func Diff(in guest.Input) *guest.Decision {
 		return p.Remove()
 	}
 	d := present(in, p)
+	if d != nil && d.Verb == "write" && d.Blocked == "" {
+		d.Blocked = p.Stat.Refused()
+	}
 	if text := in.Facts.GetText("unresolved"); text != "" {
 		// Without the secrets the file never counts as equal, so present always returned a decision to write.
 		d.Reason = guest.Reason{Code: "secret-unresolved", Text: text}

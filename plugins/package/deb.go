@@ -26,3 +26,15 @@ func (s state) fromDeb(d *guest.Decision) {
 	d.Changes = append(d.Changes, guest.Change{What: "from", To: cmp.Or(s.declared.GetText("url"), s.declared.GetText("deb"))})
 	d.Note = "apt also installs what the file depends on"
 }
+
+// fetchAgain returns the decision for a package whose declared file came from another URL. marks
+// and changes are those of its marks.
+func (s state) fetchAgain(marks guest.Value, changes []guest.Change) *guest.Decision {
+	url := s.declared.GetText("url")
+	return &guest.Decision{
+		Verb:    "install",
+		Params:  with(s.wanted(), marks).WithText("url", url).WithText("sha256", s.deb()),
+		Changes: append(changes, guest.Change{What: "verify", To: url}),
+		Reason:  guest.Reason{Code: "url-differs", Text: "the url has changed, but sha256 has not"},
+	}
+}

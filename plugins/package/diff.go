@@ -83,6 +83,9 @@ func Diff(in guest.Input) *guest.Decision {
 	s := state{in.Declared, read.Package{Value: in.Facts.Get("package")}, in.Facts.Get("order").Number()}
 	marks, changes, why := s.marks()
 	if s.inSync() {
+		if s.found.URLChanged() {
+			return s.fetchAgain(marks, changes)
+		}
 		if why == "" {
 			return cmp.Or(warning.Decision("snap-unmanaged", s.found.SnapWarning()), s.provided())
 		}

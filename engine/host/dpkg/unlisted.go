@@ -5,6 +5,7 @@ import (
 	"net/url"
 	"os"
 	"path"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -12,19 +13,25 @@ import (
 	"gyrum.ai/engine/internal/format/deb822"
 )
 
-// Unlisted returns the components of a .sources file that have no package list, although apt has updated its lists since the file was
-// written. It runs apt only if a list seems to be missing.
-func Unlisted(ctx context.Context, file string) []string {
+// Unlisted returns the components of a .sources file that have no package list, although apt may
+// have updated its lists since the file was written. hasFailed is set if it certainly has. Unlisted
+// runs apt only if a list seems to be missing.
+func Unlisted(ctx context.Context, file string) (components []string, hasFailed bool) {
 	text, err := os.ReadFile(file)
 	lists := packageLists()
-	if err != nil || len(lists) == 0 || seemsListed(string(text), lists) || !updatedSince(file) { // images are shipped without lists
-		return nil
+	if err != nil || len(lists) == 0 || seemsListed(string(text), lists) { // images are shipped without lists
+		return nil, false
 	}
+	mayHave, has := updatedSince(file)
+	if !mayHave {
+		return nil, false
+	}
+
 	targets, err := targetsOf(ctx, file)
 	if err != nil {
-		return []string{file} // apt cannot even read it
+		return []string{file}, false // apt could not say
 	}
-	return unlisted(targets)
+	return unlisted(targets), has
 }
 
 // packageLists returns the names of apt's package lists, without their escapes.
@@ -59,14 +66,28 @@ func seemsListed(source string, lists []string) bool {
 	return true
 }
 
-// updatedSince reports whether apt has tried to fetch its lists after a file was written. Each attempt sets the mode of the directory partial.
-func updatedSince(file string) bool {
+// updatedSince reports whether apt has tried to fetch its lists after a file was written. Each
+// attempt creates files in the directory partial. An update of all sources also touches each copy of
+// a Release file, even one that has not changed, unless its server is down.
+func updatedSince(file string) (mayHave, has bool) {
 	written, missing := os.Stat(file)
 	dir, err := fsys.System(listsDir).Root()
 	if missing != nil || err != nil {
-		return false
+		return false, false
 	}
 	defer dir.Close()
+
+	since := written.ModTime().UnixNano()
 	partial, err := dir.Lstat("partial")
-	return err == nil && partial.CTime > written.ModTime().UnixNano()
+	if err != nil || partial.CTime <= since {
+		return false, false
+	}
+
+	isUntouched := func(release string) bool {
+		info, err := dir.Lstat(path.Base(release))
+		return err != nil || info.Kind == fsys.KindFile && info.CTime <= since
+	}
+	releases, _ := filepath.Glob(listsDir + "/*Release") // the pattern is valid
+	isOnlyLocked := partial.MTime <= since               // as by apt-get clean
+	return true, !isOnlyLocked && !slices.ContainsFunc(releases, isUntouched)
 }

@@ -23,7 +23,7 @@ func Write(vars map[string]string) ([]byte, error) {
 		}
 		out.WriteString(name)
 		out.WriteByte('=')
-		quote(&out, value)
+		out.WriteString(Quote(value))
 		out.WriteByte('\n')
 	}
 	if out.Len() > MaxSize {
@@ -46,14 +46,13 @@ func Check(name, value string) error {
 	return nil
 }
 
-// quote writes a simple value as it is and any other value in double quotes. Inside the quotes, both systemd and a
+// Quote returns a simple value as it is and any other value in double quotes. Inside the quotes, both systemd and a
 // shell take everything literally except the four characters that are escaped.
-func quote(out *bytes.Buffer, value string) {
+func Quote(value string) string {
 	if !strings.ContainsFunc(value, needsQuotes) {
-		out.WriteString(value)
-		return
+		return value
 	}
-	out.WriteString(`"` + escaper.Replace(value) + `"`)
+	return `"` + escaper.Replace(value) + `"`
 }
 
 func needsQuotes(r rune) bool {

@@ -150,7 +150,7 @@ func (loggedUnits) Resolves(ctx context.Context, name string) bool {
 // listedPackages adds a question about apt's lists. Like loggedUnits, it hides the methods that write.
 type listedPackages struct{ host.Packages }
 
-func (listedPackages) Unlisted(ctx context.Context, file string) []string {
+func (listedPackages) Unlisted(ctx context.Context, file string) (components []string, hasFailed bool) {
 	return dpkg.Unlisted(ctx, file)
 }
 

@@ -28,6 +28,9 @@ func TestNoPackageFromAnotherSource(t *testing.T) {
 		`, source, suite, component, key))
 	}
 	for _, c := range [][3]string{{"typo", "main", "key"}, {"typo", "main", "key"}, {"stable", "main", "wrong"}, {"stable", "typo", "key"}} {
+		if c[2] == "wrong" {
+			m.Shell("rm " + source) // gyrum refuses to give an existing source a wrong key
+		}
 		declare(c[0], c[1], c[2])
 		if o := m.apply(); o.code != 1 || !strings.Contains(o.String(), source+" is not usable") || m.Try("dpkg -s both").Code == 0 {
 			t.Fatalf("%v: %s", c, o)

@@ -97,6 +97,7 @@ func TestResourcesInsideAnArchive(t *testing.T) {
 	if got := m.check().String(); !strings.Contains(got, "lib/plugin.war, logs/log") {
 		t.Errorf("the plan lists %s", got)
 	}
+	m.Shell("rm /opt/a/lib/plugin.war /opt/a/logs/log")
 	onePass()
 	expect("ls -A /opt", "current gyrum")
 

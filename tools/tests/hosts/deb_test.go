@@ -49,7 +49,9 @@ func TestDebAndFileMode(t *testing.T) {
 		t.Errorf("%d downloads, want 1", n)
 	}
 	m.resources(declare("p-tool", "2", "1", ""))
-	m.warns(map[string]string{"package:p-tool": "url-changed"})
+	if o := m.check(); o.code != 2 || o.find("package:p-tool").Reason.Code != "url-differs" {
+		t.Errorf("a new url with the old digest: %s", o)
+	}
 	m.resources(tool("1", "") + "- {type: package, name: p-rival}")
 	m.reverts("undo", "last")
 	m.Shell("test ! -e /usr/share/p-tool")

@@ -35,6 +35,11 @@ func (o outside) treesComeBack() {
 		fmt.Sprintf(`- {type: download, path: /etc/ssh/keys, url: "http://127.0.0.1/keys", sha256: "%x"}`, sha256.Sum256([]byte(noKeys))) + "\n" + archive(second),
 		lockOut + "- {type: download, path: /opt/a, state: absent}",
 	}) {
+		if strings.HasPrefix(resources, lockOut) {
+			o.Shell("rm /opt/a/logs/log") // it would block the removal
+			before = o.Shell(dump)
+		}
+
 		out := o.applies(1, resources, undoneAtOnce)
 		if strings.Contains(out, "cannot be undone") || strings.Contains(out, "may not end a lock-out") {
 			o.t.Errorf("a false alarm: %s", out)

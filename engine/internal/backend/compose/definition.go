@@ -42,6 +42,9 @@ type Definition struct {
 	// IsPartial is set if there may be more services, in a file that is remote, missing or malformed.
 	IsPartial bool
 
+	// parsed are the EnvFiles whose quotes Compose interprets, and raw those that it takes literally.
+	parsed, raw []string
+
 	profiles []string
 	// active has the services that Compose has found active. It is nil if only the files are known.
 	active map[string]bool
@@ -156,6 +159,7 @@ func Load(dir string, o Options, read ReadFile) (*Definition, error) {
 	exported := l.readExports(o.Exports)
 	maps.Copy(l.variables, exported) // the other file can use them, but cannot replace them
 	l.addVariables(absolute(dir, cmp.Or(o.EnvFile, ".env")))
+	l.parsed = slices.DeleteFunc(l.parsed, func(file string) bool { return file == o.Exports })
 	maps.Copy(l.variables, exported)
 	l.substituted = l.variables
 	l.profiles = o.Profiles
@@ -210,6 +214,7 @@ func (l *loader) source(p string) []byte {
 
 func (l *loader) addVariables(file string) {
 	l.EnvFiles = append(l.EnvFiles, file)
+	l.parsed = append(l.parsed, file)
 	l.variables.add(string(l.source(file)))
 }
 
@@ -334,6 +339,7 @@ func (l *loader) addService(s *Service, section serviceSection, file, dir string
 	}
 	envFiles := l.paths(dir, section.EnvFile, "path")
 	l.EnvFiles = append(l.EnvFiles, envFiles...)
+	l.addFormats(dir, section.EnvFile)
 	l.Sources = slices.Concat(l.Sources, envFiles, l.paths(dir, section.LabelFile, ""))
 	for _, volume := range section.Volumes {
 		l.addVolume(volume, dir)

@@ -11,6 +11,23 @@ import (
 // firstAPIWithoutLegacy is the minor version of Docker's API that dropped a field which Compose 1 reads after it has stopped a container.
 const firstAPIWithoutLegacy = 45
 
+// IsLegacy reports whether the installed Compose is version 1, the only one that is a Python script.
+func IsLegacy(h Host) bool {
+	const maxScript = 16 << 10
+	program := findCompose(h)
+	if len(program) != 1 {
+		return false
+	}
+
+	s, _, err := h.Tree().Follow(program[0])
+	if err != nil || s.Size > maxScript {
+		return false
+	}
+	text, _ := h.ReadSettings(program[0]) // an apply reports a program that cannot run
+	interpreter, _, _ := strings.Cut(string(text), "\n")
+	return strings.Contains(interpreter, "python")
+}
+
 // refuseLegacyCompose returns an error if the installed Compose cannot recreate a container with this daemon.
 func (c *change) refuseLegacyCompose(ctx context.Context) error {
 	if c.resolved.Name != "" {

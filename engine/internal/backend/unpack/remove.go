@@ -20,10 +20,10 @@ const maxNamed = 50
 
 // Removal is what removing the directory would mean.
 type Removal struct {
-	// Extra is what would be deleted although it is not from the archive. The name of a directory ends in a slash. Names that are
-	// private or too many are counted.
+	// Extra is what is not from the archive, and keeps the directory in place. The name of a
+	// directory ends in a slash. Names that are private or too many are counted.
 	Extra []string
-	// Refused says why the directory must stay.
+	// Refused is another reason why the directory must stay.
 	Refused string
 }
 
@@ -81,7 +81,7 @@ func (d *directory) findExtra(dir string, found func(dir string, names []string)
 	return err
 }
 
-// Remove removes the directory with everything in it.
+// Remove removes the directory, unless PlanRemoval finds something else in it.
 func (t Target) Remove(tree files.WriteTree) error {
 	d, err := t.writeOurs(tree)
 	if err != nil {
@@ -92,7 +92,11 @@ func (t Target) Remove(tree files.WriteTree) error {
 	if err != nil || r.Refused != "" {
 		return cmp.Or(err, error(fault.New(fault.Invalid, "%s", r.Refused)))
 	}
-	if err = tree.RemoveTree(t.Path); err == nil || fault.Of(err).Code != fault.UnsafePath || r.Extra != nil || !d.trusted {
+	if r.Extra != nil {
+		return fault.New(fault.Busy, "%s has files that are not from its archive by now: plan again", t.Path)
+	}
+
+	if err = tree.RemoveTree(t.Path); err == nil || fault.Of(err).Code != fault.UnsafePath || !d.trusted {
 		return err
 	}
 	// RemoveTree refuses a directory that a user could have moved here. The list vouches for all that is in this one.

@@ -1,4 +1,5 @@
-// Package variables finds assignments in shell and environment files that replace a declared one.
+// Package variables finds assignments in shell and environment files that replace a declared one,
+// and containers that misread the quotes of an environment file.
 package variables
 
 import (
