@@ -63,8 +63,7 @@ type sourceTrier interface {
 // that is rejected already may change apart from its key, since the plan may bring the remedy.
 func (w *Writer) testSource(ctx context.Context, res *drift.Resource, content []byte) error {
 	trier, real := w.cfg.Packages.(sourceTrier)
-	inImage := w.cfg.Offline != nil && w.cfg.Offline()
-	if !real || !res.Traits().Checks(drift.ConflictRepository) || inImage || w.r.cfg.Undoing {
+	if !real || !res.Traits().Checks(drift.ConflictRepository) || w.r.cfg.Undoing {
 		return nil
 	}
 

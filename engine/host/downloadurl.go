@@ -16,10 +16,11 @@ import (
 // of the file which it served.
 func urlRecord(res *drift.Resource) string { return "url " + res.ID }
 
-// recordURL notes that the declared URL has served the declared file.
+// recordURL notes that the declared URL has served the declared file. An image needs no such state,
+// but a root without a running systemd may have an earlier URL to replace.
 func (w *Writer) recordURL(res *drift.Resource) error {
 	inImage := w.cfg.Offline != nil && w.cfg.Offline()
-	if res.Text("url") == "" || inImage {
+	if res.Text("url") == "" || inImage && !w.r.hasChangedURL(res) {
 		return nil
 	}
 	return liveWriter{liveReader{w.r}, w}.RecordReadback(urlRecord(res), res.Text("url"), res.Text("sha256"))
