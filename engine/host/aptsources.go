@@ -32,7 +32,7 @@ type sourceLists interface {
 
 // unlistedSource names what apt lacks of the repository that a resource declares at a path, or
 // returns "".
-func (r *Reader) unlistedSource(ctx context.Context, p string) (names string, hasFailed bool) {
+func (r aptHost) unlistedSource(ctx context.Context, p string) (names string, hasFailed bool) {
 	lists, real := r.cfg.Packages.(sourceLists)
 	res := r.byPath[p]
 	if !real || res == nil || !res.Traits().Checks(drift.ConflictRepository) || res.Text("state") == absent {
@@ -45,7 +45,7 @@ func (r *Reader) unlistedSource(ctx context.Context, p string) (names string, ha
 
 // unfetchedSource returns a warning if a declared source lacks a list that apt may never have tried
 // to fetch, or "".
-func (r *Reader) unfetchedSource(res *drift.Resource) string {
+func (r aptHost) unfetchedSource(res *drift.Resource) string {
 	names, hasFailed := r.unlistedSource(context.Background(), pathOf(res))
 	if names == "" || hasFailed {
 		return ""

@@ -48,7 +48,7 @@ func (r *Reader) Doubts() func(res *drift.Resource, verb drift.Verb) []drift.Rea
 			add("still-needed", survey().Warning(res, true))
 			all = append(all, r.readers.OfAbsence(context.Background(), res)...)
 		case res.Traits().Checks(drift.ConflictRepository) && verb == "":
-			add("effect-uncertain", r.unfetchedSource(res))
+			add(problem.Uncertain, aptHost{liveReader{r}}.unfetchedSource(res))
 		case givesGroups(res) && verb == "":
 			all = missingGroups(r, res)
 		case slices.Contains(res.Traits().Restores, "transient") && verb == "":
@@ -62,7 +62,7 @@ func (r *Reader) Doubts() func(res *drift.Resource, verb drift.Verb) []drift.Rea
 		case editsPart(res) && verb == "":
 			all = variables.LaterLine(liveReader{r}, res)
 		case res.Traits().Render == drift.RenderEnv:
-			add("quotes-misread", r.misreadEnv(res))
+			add("quotes-misread", r.containers.Warning(liveReader{r}, res))
 			add(problem.Overridden, variables.LaterFile(liveReader{r}, res))
 		}
 		return all

@@ -16,6 +16,7 @@ import (
 	"gyrum.ai/engine/internal/backend/archive"
 	"gyrum.ai/engine/internal/backend/fetch"
 	"gyrum.ai/engine/internal/backend/unpack"
+	"gyrum.ai/engine/internal/history/urls"
 )
 
 var downloadCapabilities = []Capability{
@@ -85,7 +86,7 @@ func (r *Reader) downloadState(ctx context.Context, res *drift.Resource) (downlo
 	}
 
 	reply, err := r.findDownload(ctx, d, s)
-	reply.URLChanged = reply.Found == match && r.hasChangedURL(res)
+	reply.URLChanged = reply.Found == match && urls.HasChanged(liveReader{r}, res)
 	return reply, err
 }
 
@@ -161,7 +162,7 @@ func (w *Writer) download(ctx context.Context, q downloadRequest) (done, error) 
 	if err != nil {
 		return done{}, err
 	}
-	if w.r.differsOnlyInURL(ctx, res, owner) {
+	if w.differsOnlyInURL(ctx, res, owner) {
 		return done{}, w.verifyURL(ctx, res)
 	}
 
@@ -178,18 +179,6 @@ func (w *Writer) download(ctx context.Context, q downloadRequest) (done, error) 
 		return done{}, err
 	}
 	return done{}, w.recordURL(res)
-}
-
-// differsOnlyInURL reports whether a download has its content and this mode and owner, but a new
-// URL. After an error it reports false, so that the download is replaced.
-func (r *Reader) differsOnlyInURL(ctx context.Context, res *drift.Resource, want files.Owner) bool {
-	s, err := r.tree.Stat(pathOf(res))
-	if err != nil || !r.hasChangedURL(res) || (files.Owner{Mode: s.Mode, UID: s.UID, GID: s.GID}) != want {
-		return false
-	}
-
-	state, err := r.downloadState(ctx, res)
-	return err == nil && state.URLChanged
 }
 
 // fetch writes the content of a download, and returns an error unless it has the declared digest.

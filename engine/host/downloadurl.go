@@ -6,44 +6,25 @@ import (
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/internal/backend/livestate"
+	"gyrum.ai/engine/host/files"
+	"gyrum.ai/engine/internal/history/urls"
 )
 
-// A check compares only the digest of a download or a .deb file. Whoever changes the URL and
-// forgets the digest would keep the old version, so each new URL has to serve the file once.
-
-// urlRecord returns the name of the readback that has the digest of a resource's last URL, and that
-// of the file which it served.
-func urlRecord(res *drift.Resource) string { return "url " + res.ID }
+func (r liveReader) LastMatched(id string) drift.Resource {
+	if r.cfg.LastMatched == nil {
+		return drift.Resource{}
+	}
+	return r.cfg.LastMatched(id)
+}
 
 // recordURL notes that the declared URL has served the declared file. An image needs no such state,
 // but a root without a running systemd may have an earlier URL to replace.
 func (w *Writer) recordURL(res *drift.Resource) error {
 	inImage := w.cfg.Offline != nil && w.cfg.Offline()
-	if res.Text("url") == "" || inImage && !w.r.hasChangedURL(res) {
+	if res.Text("url") == "" || inImage && !urls.HasChanged(liveReader{w.r}, res) {
 		return nil
 	}
-	return liveWriter{liveReader{w.r}, w}.RecordReadback(urlRecord(res), res.Text("url"), res.Text("sha256"))
-}
-
-// hasChangedURL reports whether the host got the declared digest under another URL.
-func (r *Reader) hasChangedURL(res *drift.Resource) bool {
-	url, digest := res.Text("url"), res.Text("sha256")
-	if url == "" || res.Text("state") == absent || r.cfg.Undoing {
-		return false
-	}
-
-	fetched, _ := liveReader{r}.Readback(urlRecord(res)) // only root can read it
-	if fetched.Output == digest {
-		return fetched.Input != livestate.Digest(url)
-	}
-
-	// An earlier version has fetched the file, or it was there already.
-	if r.cfg.LastMatched == nil {
-		return false
-	}
-	last := r.cfg.LastMatched(res.ID)
-	return last.Text("sha256") == digest && last.Text("url") != "" && last.Text("url") != url
+	return urls.Record(liveWriter{liveReader{w.r}, w}, res)
 }
 
 // verifyURL returns an error unless the declared URL serves the declared file. It leaves the
@@ -55,4 +36,17 @@ func (w *Writer) verifyURL(ctx context.Context, res *drift.Resource) error {
 		return fault.New(fault.Of(err).Code, "the installed file stays, because %w; %s", err, advice)
 	}
 	return w.recordURL(res)
+}
+
+// differsOnlyInURL reports whether a download has its content and this mode and owner, but a new
+// URL. After an error it reports false, so that the download is replaced.
+func (w *Writer) differsOnlyInURL(ctx context.Context, res *drift.Resource, want files.Owner) bool {
+	s, err := w.r.tree.Stat(pathOf(res))
+	has := files.Owner{Mode: s.Mode, UID: s.UID, GID: s.GID}
+	if err != nil || has != want || !urls.HasChanged(liveReader{w.r}, res) {
+		return false
+	}
+
+	state, err := w.r.downloadState(ctx, res)
+	return err == nil && state.URLChanged
 }

@@ -123,7 +123,7 @@ func (r *Reader) envFile(ctx context.Context, res *drift.Resource) (envFileReply
 		return reply, err
 	}
 	if s.Kind != fsys.KindFile {
-		reply.Refused = r.refusedEnv(ctx, res, nil)
+		reply.Refused = r.containers.Refusal(ctx, liveReader{r}, res, nil)
 		return reply, nil
 	}
 	if s.Size > envfile.MaxSize {
@@ -147,7 +147,7 @@ func (r *Reader) envFile(ctx context.Context, res *drift.Resource) (envFileReply
 	}
 	compareVars(&reply, envfile.Read(raw), declared)
 	if !reply.Same {
-		reply.Refused = r.refusedEnv(ctx, res, raw)
+		reply.Refused = r.containers.Refusal(ctx, liveReader{r}, res, raw)
 	}
 	return reply, nil
 }

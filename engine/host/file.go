@@ -117,7 +117,8 @@ func (r *Reader) fileStat(ctx context.Context, q pathRequest) (statReply, error)
 		why := r.sshd.Override(ctx, res)
 		reply.Overridden, reply.OverriddenCode = why.Text, why.Code
 	}
-	if names, hasFailed := r.unlistedSource(ctx, q.Path); hasFailed {
+	names, hasFailed := aptHost{liveReader{r}}.unlistedSource(ctx, q.Path)
+	if hasFailed {
 		reply.Unlisted = names
 	}
 	job, jerr := cron.Describe(ctx, cronHost{liveReader{r}}, q.Path, s)

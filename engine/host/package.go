@@ -258,7 +258,7 @@ func (r *Reader) packageSimulate(ctx context.Context, q simulateRequest) (simula
 	installed, pending := r.declaredDebs(ctx)
 	s, err := r.cfg.Packages.Simulate(pkgdb.Keeping(ctx, installed), change, others...)
 	if err == nil {
-		err = r.undecided(ctx, change, s, pending)
+		err = aptHost{liveReader{r}}.undecided(ctx, change, s, pending)
 	}
 	fillNil(&s.Installs, &s.Upgrades, &s.Downgrades, &s.Removes)
 	return simulationReply(s), err

@@ -11,6 +11,7 @@ import (
 	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host/fault"
 	"gyrum.ai/engine/host/files"
+	"gyrum.ai/engine/internal/history/urls"
 	"gyrum.ai/engine/internal/pkgdb"
 )
 
@@ -37,7 +38,7 @@ func (r *Reader) addDebOrigin(res *drift.Resource, s *PackageState) (err error) 
 	if exists, _, _ := r.own.Exists(kept); exists { // only root sees it, and only root can undo
 		s.KeptDeb = kept
 	}
-	s.URLChanged = s.DebDigest == res.Text("sha256") && r.hasChangedURL(res)
+	s.URLChanged = s.DebDigest == res.Text("sha256") && urls.HasChanged(liveReader{r}, res)
 	s.Reinstall = r.cfg.Undoing && !isDeb(res) && declaresVersion(res)
 	return nil
 }

@@ -13,7 +13,7 @@ import (
 // undecided returns an error if apt may answer otherwise once the earlier resources are applied,
 // since it simulates with the host as it is now. pendingDebs are the packages whose declared file
 // is not installed yet.
-func (r *Reader) undecided(ctx context.Context, c PackageChange, s PackageSimulation, pendingDebs []string) error {
+func (r aptHost) undecided(ctx context.Context, c PackageChange, s PackageSimulation, pendingDebs []string) error {
 	if c.Absent {
 		return nil
 	}
@@ -46,7 +46,7 @@ func (r *Reader) undecided(ctx context.Context, c PackageChange, s PackageSimula
 
 // changingBefore returns a path with a prefix whose content a resource before a package will
 // change, or "".
-func (r *Reader) changingBefore(ctx context.Context, name, prefix string) string {
+func (r aptHost) changingBefore(ctx context.Context, name, prefix string) string {
 	for _, res := range r.ordered {
 		p := pathOf(res)
 		if res.ID == typePackage+":"+name {

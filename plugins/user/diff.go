@@ -108,7 +108,8 @@ func change(in guest.Input, u read.User) *guest.Decision {
 	d.Changes = guest.Changes(from, in.Declared, fields...)
 	d.Needs = needs(in)
 	if from.Has("uid") {
-		d.Note = "the crontab and files in the home directory get the new uid, files elsewhere keep the id " + number(from.Get("uid"))
+		d.Note = "the crontab and files in the home directory get the new uid, files elsewhere keep the id " +
+			number(from.Get("uid"))
 	}
 	name := in.Declared.GetText("name")
 	switch {

@@ -67,8 +67,8 @@ func seemsListed(source string, lists []string) bool {
 }
 
 // updatedSince reports whether apt has tried to fetch its lists after a file was written. Each
-// attempt creates files in the directory partial. An update of all sources also touches each copy of
-// a Release file, even one that has not changed, unless its server is down.
+// attempt creates files in the directory partial. An update of all sources also touches each copy
+// of a Release file, even one that has not changed, unless its server is down.
 func updatedSince(file string) (mayHave, has bool) {
 	written, missing := os.Stat(file)
 	dir, err := fsys.System(listsDir).Root()

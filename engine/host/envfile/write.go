@@ -46,8 +46,8 @@ func Check(name, value string) error {
 	return nil
 }
 
-// Quote returns a simple value as it is and any other value in double quotes. Inside the quotes, both systemd and a
-// shell take everything literally except the four characters that are escaped.
+// Quote returns a simple value as it is and any other value in double quotes. Inside the quotes,
+// both systemd and a shell take everything literally except the four characters that are escaped.
 func Quote(value string) string {
 	if !strings.ContainsFunc(value, needsQuotes) {
 		return value

@@ -152,7 +152,8 @@ func pinBeforeItsPackage(m *managed) {
 	}
 	m.Write("/etc/apt/preferences.d/z", "Package: server tools\nPin: version 2\nPin-Priority: 100\n")
 	m.Shell("apt-get -qq update")
-	const pin = `- {type: file, path: /etc/apt/preferences.d/new, content: "Package: server tools\nPin: version 2\nPin-Priority: 990\n"}` + "\n"
+	const pin = `- {type: file, path: /etc/apt/preferences.d/new, ` +
+		`content: "Package: server tools\nPin: version 2\nPin-Priority: 990\n"}` + "\n"
 	const server = "- {type: package, name: server, version: '2'}\n"
 
 	m.resources(pin + "- {type: package, name: server}")

@@ -42,7 +42,7 @@ type Definition struct {
 	// IsPartial is set if there may be more services, in a file that is remote, missing or malformed.
 	IsPartial bool
 
-	// parsed are the EnvFiles whose quotes Compose interprets, and raw those that it takes literally.
+	// parsed are the EnvFiles whose quotes Compose interprets. It takes the raw ones literally.
 	parsed, raw []string
 
 	profiles []string

@@ -11,7 +11,7 @@ import (
 // firstAPIWithoutLegacy is the minor version of Docker's API that dropped a field which Compose 1 reads after it has stopped a container.
 const firstAPIWithoutLegacy = 45
 
-// IsLegacy reports whether the installed Compose is version 1, the only one that is a Python script.
+// IsLegacy reports whether the installed Compose is version 1, which is a Python script.
 func IsLegacy(h Host) bool {
 	const maxScript = 16 << 10
 	program := findCompose(h)

@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/host/envfile"
 	"gyrum.ai/engine/internal/backend/compose"
 	"gyrum.ai/engine/internal/backend/livestate"
 	"gyrum.ai/engine/internal/manifest/declares"
@@ -38,10 +39,41 @@ func (c *Containers) Forget() {
 	c.byFile = nil
 }
 
-// Misread returns why a declared container would not get the values that systemd reads from the
+// ContainerHost is what Containers needs of engine/host.
+type ContainerHost interface {
+	compose.Host
+	Undoing() bool
+}
+
+// Refusal returns why the file of an env resource must not be written, or "". present is its
+// content, or nil. A container may depend on a value that it has always misread, as a database does
+// on its first password, so only a new one counts.
+func (c *Containers) Refusal(ctx context.Context, h ContainerHost, res *drift.Resource, present []byte) string {
+	if h.Undoing() {
+		return ""
+	}
+
+	file := path.Clean(declares.Path(res))
+	content, _ := h.PlannedContent(ctx, file) // without one, nothing is written
+	return c.misread(ctx, h, file, content, present)
+}
+
+// Warning returns why a container misreads the present file of an env resource, or "".
+func (c *Containers) Warning(h ContainerHost, res *drift.Resource) string {
+	file := path.Clean(declares.Path(res))
+	present, _ := h.Tree().Read(file, envfile.MaxSize) // the resource reports an error
+
+	why := c.misread(context.Background(), h, file, present, nil)
+	if why == "" {
+		return ""
+	}
+	return why + " (if a database has stored the misread value, copy the present line as it is)"
+}
+
+// misread returns why a declared container would not get the values that systemd reads from the
 // content of an environment file, or "". It leaves out what the earlier content, which may be nil,
 // has had too. It quotes no value.
-func (c *Containers) Misread(ctx context.Context, h compose.Host, file string, content, earlier []byte) string {
+func (c *Containers) misread(ctx context.Context, h compose.Host, file string, content, earlier []byte) string {
 	if !bytes.ContainsAny(content, `"'`) {
 		return ""
 	}
@@ -69,7 +101,7 @@ func (c *Containers) readersOf(ctx context.Context, h compose.Host, file string)
 			}
 		}
 	}
-	return c.byFile[path.Clean(file)]
+	return c.byFile[file]
 }
 
 // reading is an environment file that Docker, Podman or Compose reads.

@@ -67,7 +67,8 @@ func (s syntax) fact(names string) string {
 	case literal:
 		return "passes " + names + " to its container with the quotes that systemd needs"
 	case oldDotenv:
-		return "uses Compose 1, which misreads a backtick, a dollar sign, a carriage return or a last backslash in " + names
+		return "uses Compose 1, which misreads a backtick, a dollar sign, a carriage return " +
+			"or a last backslash in " + names
 	}
 	return "gets a backslash from Compose before each backtick in " + names
 }

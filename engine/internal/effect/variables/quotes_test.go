@@ -9,7 +9,7 @@ import (
 	"gyrum.ai/internal/unitfile"
 )
 
-// The expectations for Compose are what its versions 1.29.2, 2.26.1 and 5.5.1 print as their config.
+// The expectations for Compose are what its versions 1.29.2, 2.26.1 and 5.5.1 have answered.
 func TestWhichValuesAreMisread(t *testing.T) {
 	content, err := envfile.Write(map[string]string{
 		"PLAIN": "a/b:c", "EMPTY": "", "BASE64": "c2VjcmV0IQ==", "MIXED": "é \"a\" 'b' \\n #c", "LINES": "a\nb",
