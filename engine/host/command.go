@@ -45,6 +45,8 @@ type CommandSpec struct {
 	LikeHost bool `json:",omitempty"`
 	// WholeStdout puts all of the standard output into the Head of its record.
 	WholeStdout bool
+	// Key identifies a declared command on this machine, so that a later apply can find its process.
+	Key string `json:"-"`
 	// Secrets are hidden in the record of the output. It may be nil.
 	Secrets *secret.Known `json:"-"`
 }
@@ -98,6 +100,10 @@ func (w *Writer) commandRun(ctx context.Context, q idRequest) (json.RawMessage, 
 	if err != nil {
 		return nil, err
 	}
+	spec.Key = w.r.cfg.StateDir + " " + res.ID
+	if err := w.refuseSecondRun(spec.Key); err != nil {
+		return nil, err
+	}
 	spec.Secrets = w.r.knowSecrets(ctx)
 	run, _, err := w.r.presentRun(ctx, res) // from before the run: what changes meanwhile makes it due again
 	if err != nil {
@@ -137,6 +143,25 @@ func (w *Writer) commandRun(ctx context.Context, q idRequest) (json.RawMessage, 
 		return nil, err
 	}
 	return canonical.Marshal(reply)
+}
+
+// survivorFinder is the part of Commands that a machine with processes has.
+type survivorFinder interface {
+	Survivor(key string) (pid int)
+}
+
+// refuseSecondRun returns an error if a command has outlived the apply that started it, and still runs.
+func (w *Writer) refuseSecondRun(key string) error {
+	processes, ok := w.cfg.Commands.(survivorFinder)
+	if !ok {
+		return nil
+	}
+	pid := processes.Survivor(key)
+	if pid == 0 {
+		return nil
+	}
+	return fault.New(fault.Failed, "it was not started, because it still runs from an interrupted apply, as process %d; "+
+		"wait for that, or end it with kill -- -%d, and apply again", pid, pid)
 }
 
 // flusher is the part of Commands that a machine with disks has.

@@ -33,6 +33,8 @@ type Spec struct {
 	User *syscall.Credential
 	// Thread starts the program, which inherits its restrictions; nil for any thread.
 	Thread Thread
+	// Started gets the id of the process. It may be nil.
+	Started func(pid int)
 }
 
 // Thread makes a call on one thread of the operating system, and waits until it has returned.
@@ -115,6 +117,9 @@ func Run(ctx context.Context, spec Spec) (End, error) {
 		return End{}, startError(spec, cmd.Dir, err)
 	}
 
+	if spec.Started != nil {
+		spec.Started(cmd.Process.Pid)
+	}
 	err = cmd.Wait()
 	lost := finish()
 	end := End{TimedOut: timedOut, Duration: time.Since(begin)}

@@ -20,6 +20,7 @@ func (Commands) Run(ctx context.Context, spec host.CommandSpec) (host.CommandOut
 	out, errs := spec.Secrets.Writer(&stdout), spec.Secrets.Writer(&stderr)
 	end, err := Run(ctx, Spec{
 		Argv: spec.Argv, Env: spec.Env, Dir: spec.Dir, Timeout: spec.Timeout, Stdout: out, Stderr: errs, User: spec.User,
+		Key: spec.Key,
 	})
 	_, _ = out.Close(), errs.Close() // an Output does not fail
 	if err != nil {

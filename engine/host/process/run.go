@@ -3,6 +3,7 @@ package process
 import (
 	"context"
 	"io"
+	"os"
 	"syscall"
 	"time"
 
@@ -27,6 +28,8 @@ type Spec struct {
 	Stdout, Stderr io.Writer
 	// User runs the program; nil for the present user.
 	User *host.CommandUser
+	// Key is that of host.CommandSpec.
+	Key string
 }
 
 // Run runs the program with umask 022, without standard input and in a session of its own. The error is a fault and
@@ -39,6 +42,10 @@ func Run(ctx context.Context, spec Spec) (tool.End, error) {
 	s := tool.Spec{Argv: spec.Argv, Env: spec.Env, Dir: spec.Dir, Timeout: spec.Timeout, Stdin: spec.Stdin, Stdout: spec.Stdout, Stderr: spec.Stderr}
 	if u := spec.User; u != nil {
 		s.User = &syscall.Credential{Uid: u.UID, Gid: u.GID, Groups: u.Groups}
+	}
+	if spec.Key != "" {
+		s.Started = notePID(spec.Key)
+		defer os.Remove(pidFile(spec.Key))
 	}
 	end, err := tool.Run(ctx, s)
 	if err != nil {
