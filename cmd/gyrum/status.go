@@ -34,7 +34,7 @@ It also shows anything that blocks applies, and whether the catalog checkout is 
 Pending updates, the age of the package lists and a due reboot are shown, but are not drift.
 Running gyrum without a command prints the same as gyrum status.
 
-Exit codes: those of the last check, 2 if an undo or a cleanup came after it, or 1 if the
+Exit codes: those of the last check, 2 if an undo, a cleanup or a killed run followed it, or 1 if the
 check that check_schedule asks for has failed, is overdue or could not deliver an alert. The
 findings of its doctor also cause 1, unless catalog.yaml has fail_on_problems: false.`,
 		Example: `  gyrum status

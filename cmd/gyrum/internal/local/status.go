@@ -3,6 +3,7 @@ package local
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"gyrum.ai/cmd/gyrum/internal/ssh/schedule"
@@ -38,6 +39,7 @@ func (s State) Status(known *status.Status, dir string, now time.Time) (out text
 		out.Applying, out.Interrupted = running.Error(), nil
 	} else {
 		out.UnfinishedPatch = engine.UnfinishedPatch(string(s))
+		out.CutRuns = s.cutRuns(out)
 	}
 	return out, err
 }
@@ -54,6 +56,42 @@ func (s State) interrupted(known *status.Status) ([]drift.Interrupted, error) {
 	}
 	state, err := journal.Load(FS(), string(s))
 	return state.Interrupted, err
+}
+
+// cutRuns returns the value for text.Status.CutRuns. Like interrupted, it avoids reading the record
+// of an apply that has ended as usual.
+func (s State) cutRuns(st text.Status) (runs []text.CutRun) {
+	var ids []string
+	for _, action := range st.Interrupted {
+		ids = append(ids, action.RunID)
+	}
+	withActions := slices.Clone(ids)
+
+	last, _ := journal.LastApply(FS(), string(s)) // interrupted has returned the error
+	if last != "" && (st.Apply == nil || st.Apply.ID != last || st.Outdated()) {
+		ids = append(ids, last)
+	}
+	slices.Sort(ids)
+
+	for _, id := range slices.Compact(ids) {
+		run := text.CutRun{ID: id, Kind: "apply"}
+		isCut := slices.Contains(withActions, id)
+		log, err := journal.Read(FS(), string(s), id)
+		if err == nil && log.Start != nil {
+			summary := log.Summary()
+			hasChanged := summary.Executed+summary.Interrupted > 0
+			isCut = isCut || hasChanged && (log.End == nil || log.End.Interrupted)
+			run.Kind = undo.KindOf(summary)
+			run.Undoes = log.Start.Origin.Undoes
+			if log.End == nil {
+				run.Killed = log.Records[len(log.Records)-1].Time
+			}
+		}
+		if isCut {
+			runs = append(runs, run)
+		}
+	}
+	return runs
 }
 
 // Secrets returns the secrets of this machine. A catalog that cannot be used does not say which of them it refers to.

@@ -28,6 +28,10 @@ func (s Style) runResult(r journal.Summary) (glyph, string) {
 	if r.Items == 0 {
 		did = "nothing to do"
 	}
+	if r.Interrupted > 0 {
+		did = fmt.Sprintf("%d of %s begun, %d without a recorded result", r.Executed+r.Interrupted,
+			findings.Count(r.Items, "item"), r.Interrupted)
+	}
 	switch {
 	case r.ExitCode == nil:
 		return gError, "interrupted, " + did

@@ -29,6 +29,8 @@ type Status struct {
 	Paused      *pause.Pause        `json:"paused,omitempty"`
 	Unconfirmed *undo.Pending       `json:"unconfirmed,omitempty"`
 	Updates     *drift.Updates      `json:"updates,omitempty"`
+	// CutRuns has the runs of Interrupted, and the last run if it was interrupted between two actions.
+	CutRuns []CutRun `json:"-"`
 	// UnfinishedPatch reports that the last patch failed or was interrupted.
 	UnfinishedPatch bool `json:"unfinished_patch,omitempty"`
 	// FailedRollouts are the rollouts of gyrum ssh from which the host has not recovered.
@@ -45,8 +47,11 @@ type Status struct {
 	Agent *agent.State `json:"-"`
 }
 
-// Outdated reports whether an undo or a cleanup came after the last check.
-func (st Status) Outdated() bool { return st.Apply != nil && st.Check.At.Before(st.Apply.At) }
+// Outdated reports whether an undo, a cleanup or a killed run came after the last check.
+func (st Status) Outdated() bool {
+	isLater := func(run CutRun) bool { return st.Check.At.Before(run.Killed) }
+	return st.Apply != nil && st.Check.At.Before(st.Apply.At) || slices.ContainsFunc(st.CutRuns, isLater)
+}
 
 // MayLack reports whether the host may still differ in a resource that a rollout was to change.
 func (st Status) MayLack(f ledger.Failure) bool {
@@ -204,7 +209,7 @@ func (st Status) remarks(s Style, now time.Time) []string {
 			lines = append(lines, s.StillWorks(access, "", EndingCommand))
 		}
 	}
-	if st.Outdated() {
+	if st.Outdated() && len(st.CutRuns) == 0 {
 		lines = append(lines, "An undo or a cleanup has changed the host since that check. "+advice.Command("check", "--save")+" records what differs now.")
 	}
 	used := strings.TrimSuffix(st.Check.Catalog.Revision, dirty)
@@ -216,13 +221,7 @@ func (st Status) remarks(s Style, now time.Time) []string {
 	if st.Applying != "" {
 		lines = append(lines, "An apply runs now: "+st.Applying+".")
 	}
-	for _, i := range st.Interrupted {
-		line := fmt.Sprintf("Run %s was interrupted during %s of %s.", i.RunID, i.Verb, i.Resource)
-		if !st.UnfinishedPatch {
-			line += " The next apply continues it."
-		}
-		lines = append(lines, line)
-	}
+	lines = append(lines, st.interruptions()...)
 	if st.UnfinishedPatch {
 		lines = append(lines, "The last patch did not finish, so services may still use replaced libraries. Run "+advice.Command("patch")+"; an apply does not restart them.")
 	}
