@@ -2,6 +2,7 @@ package engine
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"gyrum.ai/engine/doctor"
@@ -20,6 +21,11 @@ func (e *Engine) Examine(ctx context.Context) []doctor.Finding {
 	m := e.examined(ctx)
 	m.Containers = new(e.containers().Examine(ctx))
 	found := append(doctor.Examine(ctx, m), e.projectsDown(ctx, *m.Containers)...)
+
+	isOfPort := func(f doctor.Finding) bool { return f.Kind == verdict.Port }
+	if slices.ContainsFunc(found, isOfPort) && e.hasOutdatedPorts(ctx) {
+		found = slices.DeleteFunc(found, isOfPort)
+	}
 	return append(found, e.ProbeUnits(ctx, false)...)
 }
 
@@ -33,14 +39,6 @@ func (e *Engine) UnitLog(ctx context.Context, unit string) []string {
 		return e.containers().Log(ctx, unit, e.examined(ctx).Hide)
 	}
 	return unitlog.Last(ctx, unit, e.examined(ctx).Hide)
-}
-
-// RememberPorts records what Examine compares the open ports of this machine with. Call it after an apply.
-func (e *Engine) RememberPorts(ctx context.Context) error {
-	if e.config.Partial || e.config.Image || e.config.Machine != nil {
-		return nil
-	}
-	return doctor.RememberPorts(ctx, e.machine.Writing().FS, e.examined(ctx))
 }
 
 func (e *Engine) examined(ctx context.Context) doctor.Machine {

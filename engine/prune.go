@@ -34,6 +34,8 @@ type pruning struct {
 	// lastDeclared is that of plan.Options, and switched is keyed by the ids of services.
 	lastDeclared map[string]json.RawMessage
 	switched     map[string]switched
+	// firewallUsers is that of plan.Options.
+	firewallUsers map[string]bool
 	// isSuspended is set if the removals are unknown.
 	isSuspended bool
 }
@@ -99,6 +101,7 @@ func (e *Engine) withRemovals(ctx context.Context) ([]drift.Resource, error) {
 		addInput(resources, entry.Readers, r.ID)
 		resources = slices.Insert(resources, e.placeOf(&r, resources, entry.Readers), r)
 	}
+	e.pruning.firewallUsers = e.firewallUsers(resources)
 	reader := e.newReader(resources)
 	defer reader.CloseFolders()
 	services := slices.DeleteFunc(slices.Clone(resources), func(r drift.Resource) bool { return !isService(&r) })
@@ -396,7 +399,7 @@ func readersOf(resources []drift.Resource) map[string]map[string]string {
 
 // NeedsRecord reports whether an apply is due even without changes, because later plans would
 // otherwise prune by an outdated record, miss access that the catalog drops, or repeat the note
-// about a rotated answer.
+// about a rotated answer, or because doctor would compare with outdated ports.
 func (e *Engine) NeedsRecord() bool {
 	system := e.machine.Reading().FS
 	seen, err := baseline.ReadDeclared(system, e.StateDir(), e.target.Host)
@@ -406,7 +409,7 @@ func (e *Engine) NeedsRecord() bool {
 
 	isCurrent := e.nextPrunable(seen, nil).SamePrunable(seen) && e.hasRecordedAccess(seen)
 	isRotated := func(r drift.Resource) bool { return e.hasRotatedAnswer(context.Background(), &r) }
-	if isCurrent && !slices.ContainsFunc(e.target.Resources, isRotated) {
+	if isCurrent && !slices.ContainsFunc(e.target.Resources, isRotated) && !e.hasOutdatedPorts(context.Background()) {
 		return false
 	}
 

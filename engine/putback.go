@@ -90,7 +90,7 @@ func (e *Engine) ServicesInTheWay(ctx context.Context, result *apply.Result) (id
 		mayReturn := isUnreplaced
 		var inTheWay []string
 		for _, it := range executed {
-			if !slices.Contains(old.Successors, it.Resource.ID) {
+			if !slices.Contains(old.Successors, it.Resource.ID) || it.Action.Verb == drift.Run {
 				continue
 			}
 			works := !hasFailed(result, it.Resource.ID)

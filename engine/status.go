@@ -97,6 +97,7 @@ func (e *Engine) remember(system fsys.FS, run status.Run, report *drift.Report, 
 		return status.RecordApply(system, e.StateDir(), run)
 	}
 	checked, whole := e.checked(selection)
+	e.revisePorts(system, checked, report)
 	if err := status.Record(system, e.StateDir(), run, report, checked, whole, apply); err != nil {
 		return err
 	}

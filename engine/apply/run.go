@@ -56,7 +56,7 @@ func (o *Options) executePlan(ctx context.Context, p *plan.Plan, how string, sta
 	if err != nil {
 		return nil, err
 	}
-	r := &run{Options: o, stop: ctx, work: context.WithoutCancel(ctx), journal: j, confirmed: p.Steps,
+	r := &run{Options: o, stop: ctx, work: host.Executing(context.WithoutCancel(ctx)), journal: j, confirmed: p.Steps,
 		items: []drift.Item{}, failed: map[string]bool{}, ranOnce: map[string]bool{}, lacking: map[string]string{}}
 	r.newServices = map[string]newService{}
 	r.postponed.Installer = r.installer

@@ -84,6 +84,9 @@ func units(ctx context.Context, m Machine) ([]Finding, unitSurvey) {
 		case u.ActiveState == "failed":
 			f.Kind = verdict.Failed
 			f.What = fmt.Sprintf("%s has failed (%s)", u.ID, u.Result)
+		case systemd.LacksWorkers(ctx, u.Properties):
+			f.Kind = verdict.Down
+			f.What = u.ID + " serves nothing, because its worker processes have exited"
 		case !s.loops(u):
 			continue
 		case u.Restarts == 0:
@@ -114,9 +117,25 @@ func unitStates(m Machine, all []systemd.Surveyed) map[string]verdict.Unit {
 			Running:  u.SubState == "running",
 			Inactive: u.ActiveState == "inactive" && u.Job == "",
 			Restarts: int(u.Restarts),
+			Remains:  remainsOf(u),
 		}
 	}
 	return states
+}
+
+// remainsOf returns what is left of a service that has exited and stays active.
+func remainsOf(u systemd.Surveyed) verdict.Leftover {
+	// A static address ends the DHCP client that ifup has left there.
+	isOfIfup := u.ID == "networking.service" || strings.HasPrefix(u.ID, "ifup@")
+	switch {
+	case u.SubState != "exited" || isOfIfup:
+		return verdict.NotExited
+	case u.KeepsProcesses:
+		return verdict.Daemon
+	case u.Type == "oneshot":
+		return verdict.FinishedJob
+	}
+	return verdict.NoProcess
 }
 
 func waitsToRestart(u systemd.Surveyed) bool { return strings.HasPrefix(u.SubState, "auto-restart") }
@@ -160,6 +179,22 @@ func RememberPorts(ctx context.Context, system fsys.FS, m Machine) error {
 	if len(open) == 0 {
 		return state.Ports.Remove(files.WritableOwn(system), m.StateDir)
 	}
+	return state.Ports.Write(files.WritableOwn(system), m.StateDir, open)
+}
+
+// RevisePorts is RememberPorts for a process that may not see the sockets of others, such as a check.
+// A unit with hidden sockets keeps those of its recorded ports that are still open.
+func RevisePorts(ctx context.Context, system fsys.FS, m Machine) error {
+	open := map[string][]string{}
+	if _, err := state.Ports.Read(files.Own(system), m.StateDir, &open); err != nil {
+		return err
+	}
+
+	possible := ports.OfUnits(ctx, m.Units, true)
+	for unit := range open {
+		open[unit] = slices.DeleteFunc(open[unit], func(port string) bool { return !slices.Contains(possible[unit], port) })
+	}
+	maps.Copy(open, ports.OfUnits(ctx, m.Units, false))
 	return state.Ports.Write(files.WritableOwn(system), m.StateDir, open)
 }
 

@@ -62,7 +62,7 @@ type Item struct {
 	// ChangedInputs has the ids of the resource's declared and implied inputs that the plan changes,
 	// also if its action is due anyway. The journal keeps them beside the items.
 	ChangedInputs []string `json:"-"`
-	// Successors has the ids of the new units and projects that may replace a running one which
+	// Successors has the ids of the new units, projects and commands that may replace a service which
 	// this item stops.
 	Successors []string `json:"-"`
 	// Pass is the pass of the apply, counted from 1; zero in a check.

@@ -326,6 +326,9 @@ func (w *Writer) changePackages(ctx context.Context, changes []*change) {
 			results = w.changeInOrder(ctx, wanted)
 			return results[0].Err
 		})
+		if results == nil { // it has not begun
+			results = slices.Repeat([]PackageResult{{Err: err}}, len(changes))
+		}
 		results[0].Err = err
 		for i, r := range results {
 			reply := changedReply{Changed: append([]string{}, r.Changed...)}

@@ -3,6 +3,8 @@ package host
 import (
 	"context"
 	"fmt"
+	"path"
+	"slices"
 
 	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host/fault"
@@ -52,6 +54,20 @@ func (w *Writer) writeMark(changes []unitChange) error {
 // action, so that systemd describes the unit by its current files.
 func (w *Writer) ReloadUnits(ctx context.Context) error {
 	return w.reload(ctx, nil)
+}
+
+// loadTimers runs the due daemon-reload now if a timer has changed. That of a package or a command
+// would make the timer run its job at once.
+func (w *Writer) loadTimers(ctx context.Context) error {
+	w.mu.Lock()
+	changes, _ := w.readMark() // the reload at the end reports the error
+	w.mu.Unlock()
+
+	isOfTimer := func(c unitChange) bool { return path.Ext(systemdpath.UnitOf(c.Path)) == ".timer" }
+	if !slices.ContainsFunc(changes, isOfTimer) {
+		return nil
+	}
+	return w.ReloadUnits(ctx)
 }
 
 // reload runs a daemon-reload for the item that asks for it, or, if that is nil, only if unit files have changed.

@@ -67,6 +67,16 @@ func JudgingOutages(ctx context.Context) context.Context {
 // JudgesOutages reports whether a context is from JudgingOutages.
 func JudgesOutages(ctx context.Context) bool { return ctx.Value(outagesKey{}) != nil }
 
+type executingKey struct{}
+
+// Executing returns the context for all that an apply does after its plan is confirmed.
+func Executing(ctx context.Context) context.Context {
+	return context.WithValue(ctx, executingKey{}, true)
+}
+
+// IsExecuting reports whether a context is from Executing.
+func IsExecuting(ctx context.Context) bool { return ctx.Value(executingKey{}) != nil }
+
 // UnitJob is a unit to start or stop.
 type UnitJob struct {
 	Name string

@@ -16,6 +16,10 @@ import (
 // command. It compares the unit files before and after. If some changed and systemd has not read them yet, it marks
 // the reload that they need. Most packages run a daemon-reload themselves, and then nothing is marked.
 func (w *Writer) watchUnitFiles(ctx context.Context, e Effect, perform func() error) error {
+	if err := w.loadTimers(ctx); err != nil {
+		return err
+	}
+
 	before := w.unitFiles()
 	err := perform()
 	if ctx.Err() != nil {

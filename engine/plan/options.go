@@ -74,6 +74,9 @@ type Options struct {
 	Executed []*Step
 	// LastDeclared has the declarations of units that the last apply has seen, by id.
 	LastDeclared map[string]json.RawMessage
+	// FirewallUsers has the ids of the pruned units whose stop changes the firewall, and of the
+	// commands that are known to change it too.
+	FirewallUsers map[string]bool
 	// Deferred is copied into the report.
 	Deferred []drift.Deferred
 	// Types describes the resource types. Every type of Target must be among them.

@@ -65,6 +65,7 @@ func (o *Options) placeStop(steps []*Step, stop *Step) []*Step {
 	steps = slices.Delete(steps, from, from+1)
 	successors := o.successorsOf(stop, steps)
 	o.awaitSuccessors(stop, successors, steps)
+	loaders := o.awaitLoaders(stop, steps)
 
 	for i, s := range steps {
 		isLater := i >= from && s.Acts() && !s.prunesService()
@@ -72,14 +73,45 @@ func (o *Options) placeStop(steps []*Step, stop *Step) []*Step {
 		removesItsBasis := isLater && s.Decision.Verb == drift.Remove && s.footprint.kind != drift.File
 		needsStop := removesItsBasis || slices.Contains(s.Follows, stop)
 		if mayNeedPort {
-			stop.replacedBy = []*Step{s}
+			stop.replacedBy = append([]*Step{s}, loaders...)
 		}
-		if mayNeedPort || needsStop || slices.Contains(successors, s) {
+		if mayNeedPort || needsStop || slices.Contains(successors, s) || slices.Contains(loaders, s) {
 			return slices.Insert(steps, i, stop)
 		}
 	}
 	stop.Resource.PrunedLast = true
 	return append(steps, stop)
+}
+
+// awaitLoaders returns the commands that may load the rules which the stop of a firewall would
+// flush, and makes them its successors. Any command of its role may, unless it follows the last
+// one that is known to change the firewall.
+func (o *Options) awaitLoaders(stop *Step, steps []*Step) []*Step {
+	if !o.FirewallUsers[stop.Resource.ID] || !stop.runs() {
+		return nil
+	}
+
+	var loaders, possible []*Step
+	for _, s := range steps {
+		isKnown := o.FirewallUsers[s.Resource.ID]
+		isOfRole := slices.Contains(stop.Resource.Roles(), s.Resource.Role)
+		if !s.Acts() || s.Decision.Verb != drift.Run || !isKnown && !isOfRole {
+			continue
+		}
+		possible = append(possible, s)
+		if isKnown {
+			loaders = possible
+		}
+	}
+	if loaders == nil {
+		loaders = possible
+	}
+
+	for _, s := range loaders {
+		stop.successors = append(stop.successors, s.Resource.ID)
+		stop.replacedBy = append(stop.replacedBy, s)
+	}
+	return loaders
 }
 
 // awaitSuccessors ties the stop of a running unit to the new ones. Their failure ends the apply only

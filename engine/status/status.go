@@ -134,6 +134,22 @@ func read(system fsys.ReadFS, stateDir string) (*file, error) {
 	return f, err
 }
 
+// Redeclared returns the ids of the resources whose present declaration was not the last one in sync.
+// It returns none if that is unknown.
+func Redeclared(system fsys.ReadFS, stateDir string, resources []drift.Resource) (ids []string) {
+	f, err := read(system, stateDir)
+	if err != nil || f.InSync == nil {
+		return nil
+	}
+
+	for _, r := range resources {
+		if f.InSync[r.ID] != canonical.Digest(r.Declared) {
+			ids = append(ids, r.ID)
+		}
+	}
+	return ids
+}
+
 // Record adds what a check or an apply found. checked are the resources that it looked at; whole reports whether these are all
 // resources of the host, apart from ignored ones. A damaged file is replaced, because the next checks fill it again.
 func Record(system fsys.FS, stateDir string, run Run, report *drift.Report, checked []drift.Resource, whole, apply bool) error {

@@ -35,6 +35,8 @@ func (v Verdict) Why() string {
 type Change struct {
 	// Resources are those that the change has brought into sync. What was wrong with them before is no excuse.
 	Resources []string
+	// Started are the resources that the change has started, restarted or reloaded, with or without success.
+	Started []string
 	// Partial is set if the change left out resources.
 	Partial bool
 	// Patch must pass all probes. Undo need not pass those that failed before, which may describe only the newer version.
@@ -93,6 +95,11 @@ func (c Change) unitFindings(before, now Snapshot) (found []Finding) {
 		// A check of the whole host judges the declared unit itself. What an undo stops may still be declared.
 		if was.Running && is.Inactive && !c.Undo && (c.Partial || !strings.HasSuffix(is.Resource, ":"+name)) {
 			found = append(found, Finding{Kind: Down, Subject: name, Text: name + " has stopped"})
+		}
+		isDeclared := strings.HasSuffix(is.Resource, ":"+name)
+		if isDeclared && !c.Undo && slices.Contains(c.Started, is.Resource) && hasLostProcesses(was, is) {
+			found = append(found, Finding{Kind: Down, Subject: name,
+				Text: name + " is active, but its processes have ended; if it needs none any more, stop it before the apply"})
 		}
 		n := is.Restarts - was.Restarts - was.Forgiven
 		if n < 0 || c.Reboot && c.Settling { // systemd has reset the counter

@@ -82,8 +82,30 @@ type Unit struct {
 	Job    bool      `json:"job,omitempty"`
 	Family string    `json:"family,omitempty"`
 	Since  time.Time `json:"since,omitzero"`
+	// Remains is known only for a declared service. Only the verdict of an apply needs it.
+	Remains Leftover `json:"-"`
 	// Container is nil for a unit of systemd. A container has only Resource, Stopped, Running and Inactive besides.
 	Container *Container `json:"container,omitempty"`
+}
+
+// Leftover is what is left of a service that has exited and stays active, as init scripts do.
+type Leftover int
+
+// The leftovers. FinishedJob is NoProcess for a oneshot service.
+const (
+	NotExited Leftover = iota
+	Daemon
+	NoProcess
+	FinishedJob
+)
+
+// hasLostProcesses reports whether a service had processes, and is active without any now. One that
+// has been turned into a oneshot service needs none.
+func hasLostProcesses(was, is Unit) bool {
+	if is.Remains == FinishedJob {
+		return was.Remains == Daemon
+	}
+	return is.Remains == NoProcess && (was.Running || was.Remains == Daemon)
 }
 
 // Resolver is the best answer that one of a host's name servers gives. A greater value is better.

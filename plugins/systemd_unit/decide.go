@@ -18,7 +18,7 @@ func (u unit) decide(run, boot outcome) *guest.Decision {
 	case run.change:
 		d.Verb, d.Reason = "start", run.reason
 		if running(u.ActiveState()) {
-			// The unit file is missing and will be created again. The running process still uses the old one.
+			// It has no workers, or its unit file is missing and will be created again.
 			d.Params = d.Params.With("restart", guest.Bool(true))
 		}
 	case restart.change:

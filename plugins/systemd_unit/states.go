@@ -38,6 +38,9 @@ func enableState(u read.Unit) string {
 // partlyEnabled is the host's own word for an enabled unit without some of the links that its [Install] section asks for.
 const partlyEnabled = "enabled-partly"
 
+// noWorkers is the host's own sub-state for an nginx whose master runs alone.
+const noWorkers = "no-workers"
+
 func fileState(u read.Unit) string {
 	if u.UnitFileState() == partlyEnabled {
 		return "enabled"
@@ -107,6 +110,8 @@ func up(u read.Unit) outcome {
 		is += " (" + u.SubState() + ")"
 	}
 	switch {
+	case u.SubState() == noWorkers:
+		return change("not-running", "is active, but serves nothing, because its worker processes have exited")
 	case running(u.ActiveState()):
 		return fine()
 	case momentary(u):

@@ -51,6 +51,10 @@ type Bus struct {
 	control *sysd.Conn
 	// reached is set once a connection was made, and away while retry has given up.
 	reached, away atomic.Bool
+	// restarting is held during restartTimers.
+	restarting sync.Mutex
+	// beforeTimers is when the timers of its last call got their files. The manager reports only a later load.
+	beforeTimers atomic.Int64
 }
 
 // Connect connects to the manager, so that the first question need not wait for that.

@@ -128,6 +128,13 @@ func (b *Bus) Reload(ctx context.Context) error {
 }
 
 func (b *Bus) reload(ctx context.Context) error {
+	timers, err := b.changedTimers(ctx)
+	if err != nil {
+		return err
+	}
+	if len(timers) > 0 {
+		return b.restartTimers(ctx, timers)
+	}
 	return b.send(ctx, "daemon-reload", func(ctx context.Context, conn *sysd.Conn) error { return conn.ReloadContext(ctx) })
 }
 

@@ -56,6 +56,9 @@ func decode(u property) Properties {
 		controlGroup: get[string](u, "ControlGroup"),
 		delegates:    get[bool](u, "Delegate"),
 		mayRestart:   !slices.Contains([]string{"", "no"}, get[string](u, "Restart")),
+
+		isPersistent:   get[bool](u, "Persistent"),
+		nextOnCalendar: nextOnCalendar(u("TimersCalendar")),
 	}
 }
 

@@ -207,6 +207,9 @@ func (p Process) mayHaveReadEdit(in Input, record *Record) bool {
 
 func checkInput(p Process, in Input, record *Record) string {
 	p.Loads = append(slices.Clip(p.Loads), in.Change.Loaded)
+	if record != nil && record.Invocation == p.Invocation && record.Inputs[in.Name] == rejected {
+		return Stale
+	}
 	if in.Reload && p.hasReloaded(in) {
 		return Fresh
 	}

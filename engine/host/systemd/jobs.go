@@ -26,6 +26,8 @@ type job struct {
 	judgesOutage bool
 	// isSuccessor is set if the unit takes the place of one that was running.
 	isSuccessor bool
+	// keepsDaemon is set for a oneshot service with a process that runs on.
+	keepsDaemon bool
 	bound       time.Duration
 	queued      time.Time
 	// wait returns when the job has ended or bound is over; late is set then.
@@ -83,6 +85,8 @@ func (w *Writer) Run(ctx context.Context, wanted []host.UnitJob) []error {
 		if err := w.pullImages(ctx, jobs[i]); err != nil {
 			jobs[i].end(err)
 		}
+		jobs[i].keepsDaemon = u.Kind != host.StopUnit && w.keepsDaemon(ctx, jobs[i].before)
+		w.startTimer(ctx, jobs[i])
 	}
 	for _, j := range socketsFirst(jobs) {
 		if !j.ended {
@@ -411,6 +415,9 @@ func (w *Writer) watchOne(ctx context.Context, j *job, spent time.Duration) {
 		return
 	}
 	j.end(j.watchError(answer, p, spent-j.from))
+	if j.err == nil && j.Kind != host.ReloadUnit && LacksWorkers(ctx, j.known) {
+		j.err = lostWorkersError(j, j.known)
+	}
 	if j.err == nil && j.Kind == host.ReloadUnit && !answer.Recycled {
 		if j.err = w.awaitReload(ctx, j, j.known); j.err != nil {
 			return
@@ -447,7 +454,7 @@ func (j *job) occasion() verdict.Occasion {
 		return verdict.AfterReadiness
 	}
 
-	startsAtOnce := slices.Contains([]string{"simple", "exec", "idle", "forking"}, j.first.Type)
+	startsAtOnce := slices.Contains([]string{"simple", "exec", "idle", "forking"}, j.first.Type) || j.keepsDaemon
 	reportsStart := j.first.Type == "notify" || j.first.Type == "dbus"
 	// A reload that only sends a signal ends before the service has acted on it, and meanwhile the old configuration passes the probe.
 	isBlindReload := j.Kind == host.ReloadUnit && (startsAtOnce || reportsStart)

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"gyrum.ai/engine/host"
 	"gyrum.ai/internal/services"
 )
 
@@ -22,27 +23,50 @@ func (u *Units) ConfigurationLoaded(ctx context.Context, unit, worker string) (a
 	if err != nil || !p.Running() {
 		return 0, false, err
 	}
-	at = max(p.InactiveExit, p.MainStart, u.lastLoad(ctx, p, worker))
+	at = max(p.InactiveExit, p.MainStart, u.lastLoad(ctx, p), renewalOfWorkers(p, worker))
 	runs := p.MainPID != 0 || p.SubState == "running" // an init script may have no main process
 	return at, runs && !p.isJob(), nil
 }
 
 // lastLoad returns the latest time at which a running service is known to have loaded its files, or
-// zero. The journal has the reloads by systemd. A known service also reveals the others, by its new
-// workers or by a file that it writes. worker is as for ConfigurationLoaded.
-func (u *Units) lastLoad(ctx context.Context, p Properties, worker string) (at int64) {
+// zero. The journal has the reloads by systemd. A known service also reveals the others, by a file
+// that it writes.
+func (u *Units) lastLoad(ctx context.Context, p Properties) (at int64) {
 	if u.hasJournal() {
 		at = u.lastAcceptedReload(ctx, p)
 	}
 
 	for _, known := range services.OfUnit(services.Disk("/"), p.ID) {
-		worker = cmp.Or(worker, known.Worker)
 		at = max(at, stampTime(known.Stamp, p.MainPID))
 	}
+	return at
+}
 
-	if worker != "" {
-		at = max(at, oldestWorker(strings.TrimSuffix(p.ID, ".service"), worker, p.MainPID))
+// renewalOfWorkers returns since when a service has only new workers, or zero. That suggests a
+// reload, but they may also have crashed. worker is as for ConfigurationLoaded.
+func renewalOfWorkers(p Properties, worker string) int64 {
+	for _, known := range services.OfUnit(services.Disk("/"), p.ID) {
+		worker = cmp.Or(worker, known.Worker)
 	}
+	if worker == "" {
+		return 0
+	}
+	return oldestWorker(strings.TrimSuffix(p.ID, ".service"), worker, p.MainPID)
+}
+
+// plannedRenewal is renewalOfWorkers, except that an apply keeps the answer that its plan had. So a
+// crash of the workers cancels none of its reloads.
+func (u *Units) plannedRenewal(ctx context.Context, p Properties) int64 {
+	if host.IsExecuting(ctx) {
+		u.mu.Lock()
+		defer u.mu.Unlock()
+		return u.renewals[p.ID]
+	}
+
+	at := renewalOfWorkers(p, "")
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	u.renewals[p.ID] = at
 	return at
 }
 

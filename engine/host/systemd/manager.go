@@ -107,6 +107,9 @@ type Properties struct {
 	// controlGroup is the path of its cgroup. delegates is set if it may manage the groups below.
 	controlGroup string
 	delegates    bool
+	// isPersistent is a timer's Persistent=, and nextOnCalendar its next run without any delay.
+	isPersistent   bool
+	nextOnCalendar int64
 }
 
 // readsEarlier reports whether other processes of a service can have read its files before the one that systemd calls the main process.

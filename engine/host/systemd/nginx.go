@@ -70,6 +70,8 @@ type nginxReload struct {
 	isAccepted bool
 	// isProven is set if the reload is accepted, and only new workers serve.
 	isProven bool
+	// logged is the size of the error log before the reload.
+	logged int64
 }
 
 // beforeReload notes the workers of a service's main process, if that is nginx.
@@ -78,7 +80,7 @@ func beforeReload(mainPID uint32) nginxReload {
 	if !isNginx(master) {
 		return nginxReload{}
 	}
-	return nginxReload{master: master, old: workersOf(master).serving}
+	return nginxReload{master: master, old: workersOf(master).serving, logged: errorLogSize(master)}
 }
 
 // look compares the present workers with the old ones.
@@ -104,9 +106,14 @@ func (r *nginxReload) look() {
 // hasLostWorkers reports whether the master runs on without any worker that serves. It does not
 // replace one that exits with a fatal error, and dismisses the old ones all the same.
 func (r *nginxReload) hasLostWorkers() bool {
-	if len(r.old) == 0 || r.isProven {
+	return r.master != "" && !r.isProven && isIdleMaster(r.master)
+}
+
+// isIdleMaster reports whether a process is a master of nginx that has no worker, and starts none.
+func isIdleMaster(pid string) bool {
+	if !isNginx(pid) {
 		return false
 	}
-	now := workersOf(r.master)
-	return len(now.serving) == 0 && !now.isChanging && isNginx(r.master)
+	now := workersOf(pid)
+	return len(now.serving) == 0 && !now.isChanging && isNginx(pid)
 }

@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"maps"
 	"path"
+	"slices"
 
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/host/fault"
@@ -118,24 +119,31 @@ func (w *Writer) newRecord(ctx context.Context, q host.UnitQuery, was Record, lo
 		}
 	}
 	p, j := look.p, look.fresh
+	read := w.units.withReload(nil, q.Name, p.Invocation)
 	switch now := recordOf(p.Invocation, j.inputs); {
 	case (j.State == Fresh || q.Accepted && p.Running()) && len(now.Inputs) == len(j.inputs) && p.Invocation != "":
 		now.keepAbsent(was)
 		if was.Invocation != now.Invocation || !maps.Equal(was.Inputs, now.Inputs) || !maps.Equal(was.Changes, now.Changes) {
 			return &now, nil
 		}
-	case j.State == Unknown && w.units.withReload(nil, q.Name, p.Invocation) != nil:
-		// Nobody knows about the other inputs. Without this record, each apply would reload the unit again.
+	case j.State == Unknown && read != nil, read.hasRejection():
+		// Nobody knows about the other inputs. Without this record, each apply would reload the unit
+		// again, or none would repeat a rejected reload.
 		if was.Inputs != nil && was.Invocation == p.Invocation {
 			return w.units.withReload(&was, q.Name, p.Invocation), nil
 		}
-		return w.units.withReload(nil, q.Name, p.Invocation), nil
+		return read, nil
 	case was.Inputs != nil && isOutdated(was, p, j.inputs):
 		return &Record{}, nil
 	case (j.State == Stale || j.State == Outdated) && was.Invocation == p.Invocation:
 		return withoutDigests(was, j.Inputs), nil
 	}
 	return nil, nil
+}
+
+// hasRejection reports whether a record, which may be nil, has an input that nginx has refused.
+func (r *Record) hasRejection() bool {
+	return r != nil && slices.Contains(slices.Collect(maps.Values(r.Inputs)), rejected)
 }
 
 // keepAbsent copies the absent resources that only an earlier record of the same process has. The catalog of a cleanup or an undo names
@@ -159,7 +167,7 @@ const diverged = "diverged"
 func withoutDigests(r Record, names []string) *Record {
 	inputs := maps.Clone(r.Inputs)
 	for _, name := range names {
-		if inputs[name] != "" {
+		if inputs[name] != "" && inputs[name] != rejected {
 			inputs[name] = diverged
 		}
 	}

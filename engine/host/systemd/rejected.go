@@ -1,12 +1,14 @@
 package systemd
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
 	"os"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"gyrum.ai/engine/host/fault"
@@ -61,6 +63,52 @@ func nginxEvidence(pid string, since time.Time) (evidence string, logged bool) {
 	return "its old worker processes still serve requests; see " + name, strings.Contains(tail, "[emerg]")
 }
 
+// refusal returns what the master has logged against a reload that began at since, as ReloadEvidence does.
+func (r *nginxReload) refusal(since time.Time) (evidence string, logged bool) {
+	const longest = 16 << 20
+	if r.master == "" || errorLogSize(r.master) <= r.logged {
+		return "", false
+	}
+	f, err := os.Open(errorLogOf(r.master))
+	if err != nil {
+		return "", false
+	}
+	defer f.Close()
+
+	text, _ := io.ReadAll(io.NewSectionReader(f, r.logged, longest))
+	name, _ := errorLog(r.master, since)
+	lastBind := ""
+	for line := range strings.Lines(string(text)) {
+		if !strings.Contains(line, "[emerg] "+r.master+"#") {
+			continue
+		}
+
+		// nginx tries a bind again, and logs another line when it gives up.
+		bind := bindFailed().FindString(line)
+		isRetried := strings.Contains(bind, fmt.Sprintf("(%d:", syscall.EADDRINUSE))
+		lastBind = cmp.Or(bind, lastBind)
+		if !isRetried {
+			return cmp.Or(lastBind, "it logged an error") + "; see " + name, true
+		}
+	}
+	if lastBind != "" && time.Since(since) < rejectionTime {
+		return lastBind + "; see " + name, false
+	}
+	return "", false
+}
+
+// errorLogOf returns the path of a process's standard error.
+func errorLogOf(pid string) string { return procDir + "/" + pid + "/fd/2" }
+
+// errorLogSize returns the size of that file, or zero if it is no regular one.
+func errorLogSize(pid string) int64 {
+	info, err := os.Stat(errorLogOf(pid))
+	if err != nil || !info.Mode().IsRegular() {
+		return 0
+	}
+	return info.Size()
+}
+
 // processTitle returns the command line of the process with a directory in /proc, or "" if it has ended.
 func processTitle(dir string) string {
 	title, _ := os.ReadFile(dir + "/cmdline")
@@ -80,7 +128,7 @@ func hasWorkerFrom(master string, before time.Time) bool {
 // errorLog returns the name of the file that is a process's standard error, and its end if it was written to since a time.
 func errorLog(pid string, since time.Time) (name, tail string) {
 	const length = 4096
-	fd := procDir + "/" + pid + "/fd/2"
+	fd := errorLogOf(pid)
 	info, err := os.Stat(fd)
 	if err != nil || !info.Mode().IsRegular() {
 		return "its error log", ""
@@ -128,17 +176,41 @@ func (w *Writer) awaitReload(ctx context.Context, j *job, p Properties) error {
 		if err != nil {
 			return fault.New(fault.CodeOf(err), "%s was reloaded, but it is unknown whether it accepted its configuration: %w", j.Name, err)
 		}
+		if evidence == "" { // the old workers may only have crashed
+			evidence, logged = j.nginx.refusal(j.queued)
+		}
 		if evidence == "" && j.nginx.hasLostWorkers() {
-			name, _ := errorLog(j.nginx.master, j.queued)
-			return fault.New(fault.Failed, "%s serves nothing, because its new worker processes have exited; see %s",
-				j.Name, name)
+			return lostWorkersError(j, p)
 		}
 		if evidence == "" {
 			return nil
 		}
 		if logged && time.Since(j.queued) >= rejectionTime || spent >= slowReload || ctx.Err() != nil {
+			w.noteRejection(j, p)
 			return fault.New(fault.Failed, "%s rejected the reload and runs with its old configuration: %s", j.Name, evidence)
 		}
 		w.sleep(ctx, step)
 	}
+}
+
+func lostWorkersError(j *job, p Properties) error {
+	name, _ := errorLog(fmt.Sprint(p.MainPID), j.queued)
+	return fault.New(fault.Failed, "%s serves nothing, because its new worker processes have exited; see %s", j.Name, name)
+}
+
+// rejected replaces the digest of an input that nginx has refused to load. Later, workers that have
+// crashed and were replaced look like a reload, so only a restart or a watched reload ends this.
+const rejected = "rejected"
+
+// noteRejection keeps a reload of nginx due.
+func (w *Writer) noteRejection(j *job, p Properties) {
+	if j.nginx.master == "" {
+		return
+	}
+
+	inputs := slices.Clone(j.was.inputs)
+	for i := range inputs {
+		inputs[i].Digest = rejected
+	}
+	w.units.noteRead(j.Name, p.Invocation, inputs, func(in Input) bool { return slices.Contains(j.was.Inputs, in.Name) })
 }

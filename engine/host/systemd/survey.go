@@ -14,12 +14,15 @@ import (
 
 // Surveyed is a unit in the result of Bus.Survey.
 type Surveyed struct {
-	// Properties has ID, LoadState, ActiveState, SubState, Job, Result and Restarts.
+	// Properties has ID, LoadState, ActiveState, SubState, Job, Result, Restarts and MainPID.
 	Properties
 	// Whole is the name in Survey's list that stands for this unit, or for one that consists of it.
 	Whole string
 	// ActiveSince is in microseconds of the monotonic clock. It is known only if Restarts is not 0.
 	ActiveSince uint64
+	// KeepsProcesses is set if something still runs in a service that has exited. This and Type are
+	// known only for the names in Survey's list.
+	KeepsProcesses bool
 }
 
 // listed is an element of the reply to ListUnitsByPatterns.
@@ -56,6 +59,9 @@ func (b *Bus) Survey(ctx context.Context, named []string) ([]Surveyed, error) {
 		} else if l.Active != "inactive" && l.Sub != "exited" {
 			q.get(l.Name, "Service", "NRestarts", &u.Restarts)
 		}
+		if l.Sub == "running" {
+			q.get(l.Name, "Service", "MainPID", &u.MainPID)
+		}
 		if u.waitsToRestart() {
 			q.get(l.Name, "Service", "Result", &u.Result)
 		}
@@ -72,6 +78,7 @@ func (b *Bus) Survey(ctx context.Context, named []string) ([]Surveyed, error) {
 		u := &units[i]
 		if at := slices.Index(ids, u.ID); at >= 0 {
 			u.Whole = named[at]
+			q.getRemains(u)
 		} else if at := slices.IndexFunc(parts, func(of []string) bool { return slices.Contains(of, u.ID) }); at >= 0 {
 			u.Whole = named[at]
 		}
@@ -105,6 +112,21 @@ func (g *getter) get(unit, of, property string, into any) {
 	})
 	if len(g.open) == 64 {
 		g.flush()
+	}
+}
+
+// getRemains asks what is left of a service that has exited and stays active.
+func (g *getter) getRemains(u *Surveyed) {
+	if u.SubState != "exited" {
+		return
+	}
+	g.get(u.ID, "Service", "Type", &u.Type)
+
+	// It may have been stopped and unloaded since. Unknown processes are not lost ones.
+	has, err := hasProcesses(g.ctx, g.conn, u.ID)
+	u.KeepsProcesses = has
+	if err != nil {
+		u.SubState = ""
 	}
 }
 

@@ -26,6 +26,8 @@ type Units struct {
 	reloaded   map[string]Record // what units have read again in this apply
 	knownLoads []int64           // every time at which the manager is known to have read all unit files
 	appeared   map[string]int64  // the ctimes of unit files that this apply has added, by path without /usr
+	// renewals has the last result of renewalOfWorkers for each unit.
+	renewals map[string]int64
 	// looks has what Unit has found since Forget. Remember uses it, so that it need not ask again.
 	looks map[string]unitLook
 }
@@ -63,7 +65,7 @@ type Config struct {
 // NewUnits returns the reading side.
 func NewUnits(m Manager, c Config) *Units {
 	return &Units{Config: c, manager: m, started: map[string]startInfo{}, reloaded: map[string]Record{}, looks: map[string]unitLook{},
-		appeared: map[string]int64{}}
+		appeared: map[string]int64{}, renewals: map[string]int64{}}
 }
 
 // Forget drops the cached records and load times.
@@ -104,6 +106,9 @@ func (u *Units) loadTimes(ctx context.Context) (Loads, error) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	u.loads = &l
+	if bus, isReal := u.manager.(*Bus); isReal && !slices.Contains(u.knownLoads, bus.beforeTimers.Load()) {
+		u.knownLoads = append(u.knownLoads, bus.beforeTimers.Load())
+	}
 	if !slices.Contains(u.knownLoads, l.Last) { // the manager reports only the last load
 		u.knownLoads = append(u.knownLoads, l.Last)
 	}
@@ -136,6 +141,10 @@ func (u *Units) Unit(ctx context.Context, q host.UnitQuery) (host.UnitState, err
 	isInLoop := loops && !isDown(p) || u.isBetweenFailures(ctx, p)
 	if isInLoop { // all phases of a loop are one state, so that they have one plan
 		p.ActiveState, p.SubState = "activating", "auto-restart" // as it was a moment ago; the pause can be shorter than a look
+	}
+	if LacksWorkers(ctx, p) {
+		p.SubState = noWorkers
+		q.Health = nil // a probe would only wait for its timeout
 	}
 	if state == "enabled" && u.lacksLinks(p) {
 		state = host.PartlyEnabled
@@ -275,7 +284,7 @@ func (u *Units) inspect(ctx context.Context, q host.UnitQuery) (Properties, stri
 	mayBeReloaded := j.State == Unknown && slices.ContainsFunc(inputs, func(in Input) bool { return in.Reload })
 	dependsOnReload := j.State == Outdated || mayBeRenewed || mayBeReloaded
 	if dependsOnReload && u.Reloaded != nil {
-		running.Reloaded = u.lastLoad(ctx, p, "")
+		running.Reloaded = max(u.lastLoad(ctx, p), u.plannedRenewal(ctx, p))
 		j.Freshness = CheckFreshness(running, inputs, record)
 	}
 	if j.State == Outdated && u.unreadable() {

@@ -143,7 +143,7 @@ func (w *Writer) Disable(ctx context.Context, name string) error {
 	if state, err := w.units.manager.FileState(ctx, name); err == nil && state == "generated" {
 		return w.switchScript(ctx, name, "disable")
 	}
-	if err := w.control.DisableFile(ctx, name); err != nil {
+	if err := w.disableFiles(ctx, name); err != nil {
 		return err
 	}
 	state, err := w.units.manager.FileState(ctx, name)
