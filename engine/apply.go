@@ -18,6 +18,9 @@ import (
 // ApplyOptions are the options of an apply.
 type ApplyOptions struct {
 	Selection plan.Selection
+	// KeepsLastWayIn blocks the removal of keys and sudo rules without which no administrator could
+	// log in.
+	KeepsLastWayIn bool
 	apply.Settings
 }
 
@@ -48,6 +51,9 @@ func (e *Engine) Apply(ctx context.Context, o ApplyOptions) (*apply.Result, erro
 		Settings: o.Settings,
 	}
 	options.Origin.Catalog = cmp.Or(options.Origin.Catalog, e.catalog.ID())
+	if o.KeepsLastWayIn {
+		options.LocksOut = e.isLockedOutAfter
+	}
 	e.addSteps(ctx, options)
 	if e.patch != nil {
 		return e.applyPatch(ctx, options)

@@ -164,6 +164,7 @@ func (e *Engine) planOptions(ctx context.Context, o CheckOptions) plan.Options {
 	if !e.config.Image {
 		options.Remark = func(s *plan.Step) string { return e.loaderNote(ctx, s) }
 		options.LastLogins = undo.Applied{Machine: e.config.Machine}.LastLogins
+		options.LastWayIn = e.lastWayIn
 	}
 	options.Unremovable = e.reader.Unremovable
 	if e.hasBaseline() && !e.config.Partial {

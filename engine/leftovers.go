@@ -3,14 +3,15 @@ package engine
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
+	"gyrum.ai/engine/internal/format/authorizedkeys"
 	"gyrum.ai/engine/internal/history/baseline"
 	"gyrum.ai/engine/plugin"
 	"gyrum.ai/engine/undo"
@@ -184,10 +185,20 @@ func (e *Engine) observeAccess(ctx context.Context) ([]undo.Remains, []effect, e
 	return remains, effects, err
 }
 
-// isInDeclaredFile reports whether a resource is an SSH key in a file whose whole content the catalog declares.
+// isInDeclaredFile reports whether a resource is an SSH key in a file whose whole content the catalog declares, or in
+// a declared line or block of its file.
 func (e *Engine) isInDeclaredFile(key *drift.Resource, declared func() func(drift.ThingKind, string) bool) bool {
 	file := e.reader.KeyFile(key)
-	return file != "" && declared()("", "the content of "+file)
+	if file == "" {
+		return false
+	}
+
+	blob := authorizedkeys.Blob(key.Text("key"))
+	hasKey := func(r drift.Resource) bool {
+		isThere := blob != "" && r.Text("state") != "absent" && strings.Contains(r.Text("line")+r.Text("block"), blob)
+		return isThere && e.nameOf(r.Owned()) == e.nameOf(drift.File, file)
+	}
+	return declared()("", "the content of "+file) || slices.ContainsFunc(e.target.Resources, hasKey)
 }
 
 // removedForms returns the resources as they would be declared to end their access.
@@ -284,75 +295,4 @@ func decide(ctx context.Context, observer *plugin.Reading, typ string, looks []*
 		l.decision = decisions[i]
 		l.isDecided = true
 	}
-}
-
-// accessToRecord returns baseline.Declared.Access for the present catalog. If observe is set, it omits the dropped access that is gone.
-func (e *Engine) accessToRecord(ctx context.Context, observe bool) (map[string]json.RawMessage, error) {
-	var remains []undo.Remains
-	var effects []effect
-	var err error
-	if observe {
-		remains, effects, err = e.observeAccess(ctx)
-	} else {
-		remains, err = e.droppedAccess()
-	}
-	access := map[string]json.RawMessage{}
-	for i, r := range remains {
-		isLeft := !observe || effects[i] != isGone
-		if isLeft && r.Copy == nil {
-			access[r.Key] = r.Earlier.Declared
-		}
-	}
-
-	seen, _ := baseline.ReadDeclared(e.machine.Reading().FS, e.StateDir(), e.target.Host) // a damaged file is replaced
-	for i := range e.declared.Resources {
-		switch r := &e.declared.Resources[i]; baseline.AccessOf(r) {
-		case baseline.NoAccess:
-		case baseline.Account:
-			access[r.ID] = e.accountRecord(r, seen.Access[r.ID], observe)
-		default:
-			access[baseline.KeyOf(r)] = r.View
-		}
-	}
-	return access, err
-}
-
-// hasRecordedAccess reports whether a record has all access that the catalog declares.
-func (e *Engine) hasRecordedAccess(seen *baseline.Declared) bool {
-	for i := range e.declared.Resources {
-		r := &e.declared.Resources[i]
-		access := baseline.AccessOf(r)
-		if access == baseline.NoAccess {
-			continue
-		}
-
-		record := seen.Access[baseline.KeyOf(r)]
-		if record == nil || access == baseline.Account && !baseline.GrantedBy(record).Covers(r) {
-			return false
-		}
-	}
-	return len(seen.FileKeys.With(e.declared.Resources)) == len(seen.FileKeys)
-}
-
-// recordAccess is for an adopt. It adds the access that the catalog declares to the record, which may be about another catalog. What
-// a catalog without an id has applied stays with that one.
-func (e *Engine) recordAccess(ctx context.Context, wasApplied func(*drift.Resource) bool) error {
-	access, unread := e.accessToRecord(ctx, false)
-	return errors.Join(unread, baseline.UpdateDeclared(e.machine.Writing().FS, e.StateDir(), e.target.Host, func(seen *baseline.Declared) *baseline.Declared {
-		next := *seen
-		next.Access = merged(seen.Access, access)
-		next.FileKeys = seen.FileKeys.With(e.declared.Resources)
-		taken := slices.DeleteFunc(slices.Clone(e.declared.Resources), func(r drift.Resource) bool {
-			return wasApplied(&r) && seen.Owners[baseline.KeyOf(&r)] == ""
-		})
-		next.Owners = e.nextOwners(seen.Owners, taken)
-		return &next
-	}))
-}
-
-func merged(earlier, later map[string]json.RawMessage) map[string]json.RawMessage {
-	all := map[string]json.RawMessage{}
-	maps.Copy(all, earlier)
-	maps.Copy(all, later)
-	return all
 }

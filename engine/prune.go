@@ -78,7 +78,7 @@ func (e *Engine) withRemovals(ctx context.Context) ([]drift.Resource, error) {
 		return nil, err
 	}
 	dropped := seen.Dropped(e.catalog.ID(), e.roleNames(), e.declaredKeys())
-	removals, err := e.findRemovals(ctx, dropped)
+	removals, err := e.findRemovals(ctx, dropped, seen.Access)
 	if err != nil || len(removals)+len(reopened) == 0 {
 		return nil, err
 	}
@@ -173,11 +173,23 @@ func skippedClientWarnings(s *plan.Step, selection plan.Selection) []drift.Reaso
 }
 
 // findRemovals returns the removals of those dropped resources that may be pruned.
-func (e *Engine) findRemovals(ctx context.Context, dropped map[string]baseline.Prunable) ([]undo.Removal, error) {
+// access is that of baseline.Declared.
+func (e *Engine) findRemovals(
+	ctx context.Context, dropped map[string]baseline.Prunable, access map[string]json.RawMessage,
+) ([]undo.Removal, error) {
 	if len(dropped) == 0 {
 		return nil, nil
 	}
+
+	var keys []undo.DeletedKey
+	for _, key := range slices.Sorted(maps.Keys(dropped)) {
+		if dropped[key].Revocable && access[key] != nil {
+			keys = append(keys, undo.DeletedKey{Earlier: baseline.ResourceOf(access[key]), WasDue: dropped[key].Dropped})
+		}
+	}
+
 	removals, err := e.Applied().Prune(undo.Pruning{
+		Keys:    keys,
 		Catalog: e.catalog.Catalog, Host: e.target.Host, Resources: e.target.Resources, Declared: sync.OnceValue(e.Declared),
 		Allows: func(key string) bool { return len(dropped[key].Roles) > 0 },
 		Spares: func(earlier []drift.Resource) map[string]bool { return e.spared(ctx, earlier) },
@@ -372,7 +384,9 @@ func (e *Engine) nextPrunable(seen *baseline.Declared, needless map[string]bool)
 	readers := readersOf(e.declared.Resources)
 	for i := range e.declared.Resources {
 		r := &e.declared.Resources[i]
-		next.Prunable[baseline.KeyOf(r)] = baseline.Prunable{Roles: r.Roles(), Readers: readers[r.ID]}
+		entry := baseline.PrunableOf(r)
+		entry.Readers = readers[r.ID]
+		next.Prunable[baseline.KeyOf(r)] = entry
 	}
 	return next
 }
@@ -414,7 +428,7 @@ func (e *Engine) NeedsRecord() bool {
 	}
 
 	last, err := journal.LastApply(system, e.StateDir())
-	return err == nil && last != "" // without a run, gyrum has created nothing
+	return err == nil && last != "" || len(e.unrecordedAccess(seen)) > 0 // without a run, gyrum has created nothing
 }
 
 // needlessRemovals returns the ids of the removals that were in sync without an action.

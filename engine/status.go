@@ -101,6 +101,11 @@ func (e *Engine) remember(system fsys.FS, run status.Run, report *drift.Report, 
 	if err := status.Record(system, e.StateDir(), run, report, checked, whole, apply); err != nil {
 		return err
 	}
+
+	differs := func(it drift.Item) bool { return it.Severity != drift.SeverityWarn }
+	if !apply && whole && !slices.ContainsFunc(report.Items, differs) {
+		e.logError(e.recordMatchedAccess(system))
+	}
 	return e.rememberAccess(system)
 }
 

@@ -36,12 +36,33 @@ func (r *run) withoutLooking(m *member) {
 				by = it.HeldBack + " " + string(drift.Skipped)
 			}
 		}
-		if by == "" {
+		switch {
+		case by != "":
+			m.holdBack(by)
+		case r.locksOut(s):
+			m.finish(drift.Blocked, "no administrator could log in by SSH without it; give an administrator another "+
+				"way in, or close the host on purpose by a local apply with --undo-on never")
+		default:
 			return
 		}
-		m.holdBack(by)
 	}
 	m.left = true
+}
+
+// locksOut reports whether a step must not take the last way in. All such steps are judged together,
+// since each of two keys is needless alone.
+func (r *run) locksOut(s *plan.Step) bool {
+	if !s.IsLastWayIn || r.LocksOut == nil {
+		return false
+	}
+
+	var acting []drift.Resource
+	for _, other := range r.pass.todo {
+		if other.IsLastWayIn {
+			acting = append(acting, other.Resource)
+		}
+	}
+	return r.LocksOut(r.work, acting)
 }
 
 // recheck observes the resources of members just before their actions. A member gets its step as it is now, or a result if its

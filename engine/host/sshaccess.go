@@ -34,6 +34,12 @@ func (r *Reader) SSHDCommand() []string {
 	return argv
 }
 
+// SSHDOptions returns the options in that command line.
+func (r *Reader) SSHDOptions() (string, error) { return r.sshd.Options() }
+
+// HasOtherSSHD reports whether an sshd runs with other options.
+func (r *Reader) HasOtherSSHD() bool { return r.sshd.HasOtherListener() }
+
 func (r liveReader) SSHPorts(ctx context.Context) []string { return r.sshd.PossiblePorts(ctx) }
 
 func (r liveReader) DeclaredSSHPorts(ctx context.Context) ([]string, error) {

@@ -67,7 +67,7 @@ func groupsBefore(s *Step, target *Target, latest map[string]*Group, shared map[
 	role := s.Resource.Role
 	var before []*Group
 	roles := append([]string{role, BaseRole}, target.Required(role)...)
-	if s.Resource.PrunedLast {
+	if s.Resource.PrunedLast || s.IsLastWayIn {
 		roles = slices.Sorted(maps.Keys(latest))
 	}
 	for _, name := range roles {
@@ -93,6 +93,9 @@ func (g *Group) takes(s *Step, of map[*Step]*Group) bool {
 	}
 	if g.batch == drift.BatchNone || s.batch() != g.batch || s.Resource.PrunedLast != g.latest.Resource.PrunedLast {
 		return false
+	}
+	if s.IsLastWayIn != g.latest.IsLastWayIn {
+		return false // it is judged once the others have taken effect
 	}
 	isOtherRevocation := s.revokes != g.latest.revokes || s.revokes && s.Resource.Type != g.latest.Resource.Type
 	if isOtherRevocation {

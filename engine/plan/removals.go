@@ -11,17 +11,18 @@ import (
 )
 
 // orderRemovals moves the steps that prune something. A service stops as late as it can.
-// Those with drift.Resource.PrunedLast come last, unless an earlier step needs them.
+// Those with drift.Resource.PrunedLast or IsLastWayIn come last, unless an earlier step needs them.
 func (o *Options) orderRemovals(ordered []*Step) []*Step {
 	markRevocations(ordered)
 	o.markLastLogins(ordered)
-	if !slices.ContainsFunc(ordered, func(s *Step) bool { return s.Resource.Pruned != "" }) {
+	o.markLastWayIn(ordered)
+	if !slices.ContainsFunc(ordered, func(s *Step) bool { return s.Resource.Pruned != "" || s.IsLastWayIn }) {
 		return ordered
 	}
 
 	isLast, isNeeded := map[*Step]bool{}, map[*Step]bool{}
 	for _, s := range slices.Backward(ordered) {
-		isLast[s] = s.Resource.PrunedLast && !isNeeded[s]
+		isLast[s] = (s.Resource.PrunedLast || s.IsLastWayIn) && !isNeeded[s]
 		for _, earlier := range s.Follows {
 			isNeeded[earlier] = isNeeded[earlier] || !isLast[s]
 		}

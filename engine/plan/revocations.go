@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/internal/effect/gates"
 	"gyrum.ai/engine/internal/history/baseline"
 	"gyrum.ai/internal/leftover"
 )
@@ -54,6 +55,33 @@ func (o *Options) markLastLogins(steps []*Step) {
 	}
 }
 
+// markLastWayIn sets IsLastWayIn.
+func (o *Options) markLastWayIn(steps []*Step) {
+	mayRevoke := func(s *Step) bool {
+		_, name := s.Resource.Owned()
+		isRevocationList := gates.Has(name, gates.Restricts) && !gates.Has(name, gates.AffectsLogin)
+		return s.Resource.Text("state") == "absent" || baseline.IsKeyOrRule(&s.Resource) || isRevocationList
+	}
+
+	var acting []drift.Resource
+	for _, s := range steps {
+		if o.LastWayIn != nil && s.Acts() && mayRevoke(s) {
+			acting = append(acting, s.Resource)
+		}
+	}
+	if len(acting) == 0 {
+		return
+	}
+
+	ids := o.LastWayIn(acting)
+	for _, s := range steps {
+		s.IsLastWayIn = slices.Contains(ids, s.Resource.ID)
+		if s.IsLastWayIn {
+			s.remark("no administrator can log in without it yet, so it goes last")
+		}
+	}
+}
+
 // removesLogin reports whether the step removes a key or a sudo rule that is declared absent.
 func (s *Step) removesLogin() bool {
 	isAbsent := s.Acts() && s.Resource.Pruned == "" && s.Resource.Text("state") == "absent"
@@ -71,5 +99,6 @@ func (s *Step) WarningsIfHeld() []drift.Reason {
 	if s.isStillNeeded != nil {
 		text += ", because no administrator is known to be able to log in without it"
 	}
-	return []drift.Reason{{Code: leftover.NotRevoked, Text: text + "; correct the failure, and apply again"}}
+	text += "; correct the failure, and apply again"
+	return []drift.Reason{{Code: leftover.NotRevoked, Text: text, Problem: true}}
 }

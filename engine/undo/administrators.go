@@ -112,11 +112,36 @@ func (l losses) lockedOut() (administrators []passwd.User, isLockedOut bool) {
 // administrators returns the users who are known to be able to log in, and to become root.
 func (l losses) administrators(logsIn func(losses, passwd.User) bool) []passwd.User {
 	rules := l.sudoRules()
-	isAccount := func(r *drift.Resource) bool { return kinds.Of(r) == kinds.Account }
 	return slices.DeleteFunc(slices.Clone(l.users), func(u passwd.User) bool {
-		isOpen := l.unknown == nil && !l.hasExpired(u.Name) && hasShell(u) &&
-			!slices.ContainsFunc(l.ofUser[u.Name], isAccount)
-		return !isOpen || u.UID != 0 && !l.maySudo(u, rules) || !l.passesSSHD(u) || !logsIn(l, u)
+		return !l.isAdministrator(u, rules) || !logsIn(l, u)
+	})
+}
+
+// isAdministrator reports whether a user is known to need only a key or a password in order to log
+// in and become root.
+func (l losses) isAdministrator(u passwd.User, rules []sudoers.Entry) bool {
+	isOpen := l.unknown == nil && hasShell(u) && !l.hasExpired(u.Name) && !l.losesAccount(u)
+	return isOpen && (u.UID == 0 || l.maySudo(u, rules)) && l.passesSSHD(u)
+}
+
+func (l losses) losesAccount(u passwd.User) bool {
+	return slices.ContainsFunc(l.ofUser[u.Name], func(r *drift.Resource) bool { return kinds.Of(r) == kinds.Account })
+}
+
+func (l losses) losesKey(u passwd.User, k storedKey) bool {
+	blob := authorizedkeys.Blob(k.text)
+	isRemoved := slices.ContainsFunc(l.ofUser[u.Name], func(r *drift.Resource) bool {
+		return kinds.Of(r) == kinds.SSHKey && authorizedkeys.Blob(r.Text("key")) == blob
+	})
+	return isRemoved || l.blobs[blob] || l.losesLine(k.file, k.text)
+}
+
+// remainingGroups returns the groups in which a user stays.
+func (l losses) remainingGroups(u passwd.User) []string {
+	return slices.DeleteFunc(l.groupsOf(u), func(group string) bool {
+		return slices.ContainsFunc(l.ofUser[u.Name], func(r *drift.Resource) bool {
+			return kinds.Of(r) == kinds.Membership && r.Text("group") == group
+		})
 	})
 }
 
@@ -140,13 +165,8 @@ func (l losses) sudoRules() (rules []sudoers.Entry) {
 
 func (l losses) maySudo(u passwd.User, rules []sudoers.Entry) bool {
 	names := []string{u.Name}
-	for _, group := range l.groupsOf(u) {
-		leaves := slices.ContainsFunc(l.ofUser[u.Name], func(r *drift.Resource) bool {
-			return kinds.Of(r) == kinds.Membership && r.Text("group") == group
-		})
-		if !leaves {
-			names = append(names, "%"+group)
-		}
+	for _, group := range l.remainingGroups(u) {
+		names = append(names, "%"+group)
 	}
 
 	hasPassword := l.hasPassword(u)
@@ -184,12 +204,7 @@ var limitingOption = lazy.Regexp(`(?i)(command|expiry-time)="`)
 // hasKey reports whether a user is known to keep or to get an SSH key that opens a shell.
 func (l losses) hasKey(u passwd.User) bool {
 	opensShell := func(line string) bool { return !limitingOption().MatchString(line) }
-	stays := func(k storedKey) bool {
-		goes := slices.ContainsFunc(l.ofUser[u.Name], func(r *drift.Resource) bool {
-			return kinds.Of(r) == kinds.SSHKey && authorizedkeys.Blob(r.Text("key")) == authorizedkeys.Blob(k.text)
-		})
-		return opensShell(k.text) && !goes && !l.blobs[authorizedkeys.Blob(k.text)] && !l.losesLine(k.file, k.text)
-	}
+	stays := func(k storedKey) bool { return opensShell(k.text) && !l.losesKey(u, k) }
 	arrives := func(r *drift.Resource) bool { return r.Text("user") == u.Name && opensShell(r.Text("key")) }
 	keys, err := l.keysOf(u)
 	return err == nil && (slices.ContainsFunc(keys, stays) || slices.ContainsFunc(l.arriving, arrives))

@@ -27,6 +27,8 @@ type Applied struct {
 	Types func() []drift.Type
 	// Prunes is set if the catalog has prune: true.
 	Prunes bool
+	// EndsLockout is set if an undo must make sshd read the restored files.
+	EndsLockout bool
 	// Machine is the host. The default is this machine.
 	Machine Machine
 	// IsAsLastDeclared, unless nil, reports whether the path of a dropped resource has what that

@@ -71,16 +71,11 @@ func isLeftToOthers(file string, resources []drift.Resource, declared func(drift
 }
 
 // blobsOf returns the SSH keys that a key, a line or a block names, whatever state it declares.
-func blobsOf(r *drift.Resource) (blobs []string) {
+func blobsOf(r *drift.Resource) []string {
 	if !baseline.IsKeyOrRule(r) {
 		return nil
 	}
-	for line := range strings.Lines(r.Text("key") + "\n" + r.Text("line") + r.Text("block")) {
-		if isKeyLine(strings.TrimSpace(line)) {
-			blobs = append(blobs, authorizedkeys.Blob(line))
-		}
-	}
-	return blobs
+	return blobsIn(r.Text("key") + "\n" + r.Text("line") + r.Text("block"))
 }
 
 // forcedCommand matches the option of a key that runs one program in place of a login. Such lines

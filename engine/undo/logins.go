@@ -25,6 +25,8 @@ type logins struct {
 	sudoers map[string]string
 	// unknown is why one of these could not be read, or nil.
 	unknown error
+	// sshdOptions are those on sshd's command line, if they are known.
+	sshdOptions string
 	// sshd caches the configuration for each user.
 	sshd map[string]func() (*sshdconfig.Config, error)
 	// sshdFiles reads each file of that configuration once for all users.
@@ -112,7 +114,9 @@ func (l *logins) sshdFor(u passwd.User) (*sshdconfig.Config, error) {
 	if l.sshd[u.Name] == nil {
 		source := l.sshdFiles
 		source.Groups = func() ([]string, error) { return l.groupsOf(u), nil }
-		l.sshd[u.Name] = sync.OnceValues(func() (*sshdconfig.Config, error) { return sshdconfig.Load(source, "", u.Name) })
+		l.sshd[u.Name] = sync.OnceValues(func() (*sshdconfig.Config, error) {
+			return sshdconfig.Load(source, l.sshdOptions, u.Name)
+		})
 	}
 	return l.sshd[u.Name]()
 }

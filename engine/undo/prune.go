@@ -28,6 +28,8 @@ type Pruning struct {
 	Declared  func() func(drift.ThingKind, string) bool
 	// Allows reports whether the host's records allow the removal of the resource with a key, which is that of Remains.
 	Allows func(key string) bool
+	// Keys are those of the allowed resources that go even if gyrum has not created them.
+	Keys []DeletedKey
 	// Spares gets the last declarations of dropped things. It returns the ids of those that must stay because of their present state.
 	Spares func(earlier []drift.Resource) map[string]bool
 }
@@ -70,7 +72,8 @@ func (a Applied) Prune(p Pruning) ([]Removal, error) {
 	stillDeclared := sync.OnceValue(func() func(drift.ThingKind, string) bool {
 		return f.withoutOtherKinds(p.Resources, p.Declared())
 	})
-	if x.Host != p.Host || len(allowed.candidates(f, isPresent, stillDeclared)) == 0 {
+	keys := p.revocableKeys(f)
+	if len(keys) == 0 && (x.Host != p.Host || len(allowed.candidates(f, isPresent, stillDeclared)) == 0) {
 		return nil, nil
 	}
 	adopted, err := a.droppedAdopted(p.Host, isPresent, p.Declared)
@@ -81,6 +84,9 @@ func (a Applied) Prune(p Pruning) ([]Removal, error) {
 	if err != nil {
 		return nil, err
 	}
+	if x.Host != p.Host { // the journal is about another host record
+		logs = nil
+	}
 	declared := sparing(adopted, stillDeclared())
 	unchanged, done := host.ContentTest(f.system, a.StateDir)
 	defer done()
@@ -89,6 +95,9 @@ func (a Applied) Prune(p Pruning) ([]Removal, error) {
 	c.matchesLast = a.IsAsLastDeclared
 	c.lastRecords = lastRecords
 	things, _ := c.undeclared(logs, a.Types(), declared)
+	if len(keys) > 0 {
+		things = f.withKeys(things, f.managed(logs, a.Types()), keys, a.Types())
+	}
 	lines := slices.DeleteFunc(c.droppedLines(logs, a.Types(), declared), func(t *thing) bool { return !p.Allows(t.declaredAs) })
 	c.judge(p.narrow(f, things), lines, declared, unchanged)
 	return p.removalsOf(c.planned, c.awaitsKeys), nil

@@ -155,6 +155,11 @@ func (c *Cleanup) judgePart(t *thing, things []*thing, declared func(drift.Thing
 		case part.User == "root" && left == "" && !c.inApply: // an apply spares the last administrator, whoever that is
 			return &c.InUse, "root has no other key"
 		}
+
+		successor := c.on.logins().missingKeyOf(part.User, c.resources)
+		if successor != "" && !c.inApply { // an apply adds the new key first
+			return &c.InUse, successor + " may be its replacement, and is still missing; apply first"
+		}
 	} else if t.kind() == kinds.Membership && c.on.logins().isPrimaryGroup(part.User, part.Group) {
 		return &c.InUse, "it is the user's primary group now"
 	}

@@ -86,6 +86,9 @@ func (a Applied) WriteUndo(dir string, log *journal.Log, contents Copies, unchan
 	things = a.withoutRedirected(f, log, things, result)
 	moveToBindSources(things)
 	noteSpellings(things)
+	if a.EndsLockout {
+		restart = f.withSSHDReload(things, restart)
+	}
 	records := a.earlierRecords(f, log)
 	result.probes = probesOf(records, log)
 	err := result.write(f, dir, "The state before run "+log.RunID+".", things, restart, contents, unchanged)

@@ -19,8 +19,8 @@ var onDisk = []string{"files", "compat", "systemd", "mymachines", "db", "extraus
 
 var actionsAndComments = lazy.Regexp(`\[[^]]*\]|#.*`)
 
-// sourcesIn returns the modules that nsswitch.conf(5) lists for a database.
-func sourcesIn(conf, database string) (sources []string) {
+// SourcesIn returns the modules that nsswitch.conf(5) lists for a database.
+func SourcesIn(conf, database string) (sources []string) {
 	for line := range strings.Lines(conf) {
 		if name, rest, ok := strings.Cut(line, ":"); ok && strings.TrimSpace(name) == database {
 			sources = strings.Fields(actionsAndComments().ReplaceAllString(rest, " "))
@@ -36,7 +36,7 @@ func sources(databases ...string) (all []string, err error) {
 		return nil, fault.Of(err)
 	}
 	for _, database := range databases {
-		all = append(all, sourcesIn(string(conf), database)...)
+		all = append(all, SourcesIn(string(conf), database)...)
 	}
 	return slices.DeleteFunc(all, func(source string) bool {
 		library := "libnss_" + source + ".so.2"

@@ -9,7 +9,7 @@ import (
 const nsswitch = "#passwd: nis\n passwd :files [ NOTFOUND = continue ]ldap # sss\ngroup: files\n"
 
 func TestSourcesIn(t *testing.T) {
-	if got := sourcesIn(nsswitch, "passwd"); !slices.Equal(got, []string{"files", "ldap"}) {
+	if got := SourcesIn(nsswitch, "passwd"); !slices.Equal(got, []string{"files", "ldap"}) {
 		t.Errorf("got %q", got)
 	}
 }
@@ -17,7 +17,7 @@ func TestSourcesIn(t *testing.T) {
 func FuzzSourcesIn(f *testing.F) {
 	f.Add(nsswitch)
 	f.Fuzz(func(t *testing.T, conf string) {
-		for _, source := range sourcesIn(conf, "passwd") {
+		for _, source := range SourcesIn(conf, "passwd") {
 			if source == "" || strings.ContainsAny(source, "# \n") {
 				t.Errorf("the source %q", source)
 			}

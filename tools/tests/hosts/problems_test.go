@@ -126,6 +126,7 @@ func TestEachProblemSendsAnAlertAndCanBeEnded(t *testing.T) {
 	}
 
 	const logIn = "ssh -i /root/old plain@t true"
+	m.Shell("sed -i 's/^/no-pty /' /home/plain/.ssh/authorized_keys") // an edited key is not pruned
 	apply("t has 4 problems", ", groups: [sudo]", "", "- {type: ssh_key,", "# ssh_key", "group: adm}",
 		"group: adm, state: absent}\n- {type: membership, user: app, group: staff}")
 	m.Shell(logIn + " && sudo -l -U ann true")

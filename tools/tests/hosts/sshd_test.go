@@ -91,7 +91,11 @@ func TestKeysAreWhereSSHDReadsThem(t *testing.T) {
 			configure(m, c.settings)
 			for _, state := range []string{"present", "absent"} {
 				m.resources(declare(c.user, state))
-				m.converge()
+				if c.user == "root" && state == "absent" { // it is the last way in
+					m.apply("--undo-on", "never")
+				} else {
+					m.converge()
+				}
 				login(m, c.user, state == "present")
 			}
 			if o := m.undo(); o.code != 0 {

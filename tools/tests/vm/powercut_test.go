@@ -135,7 +135,7 @@ func (g *guest) completeAfterPowerCut() {
 }
 
 func (g *guest) undoAfterPowerCut() {
-	const lockout = `- {type: file, path: /root/.ssh/authorized_keys, mode: "0600", content: "# nobody\n"}` + "\n"
+	const lockout = `- {type: file, path: /root/.ssh/authorized_keys, mode: "0600", content: "` + publicKey + `\n"}` + "\n"
 	key := g.shell("cat /root/.ssh/authorized_keys")
 
 	apply := g.cutPowerDuringApply(lockout+appFiles("2", "created", "replaced"), "--confirm-within", "20s")
@@ -146,7 +146,7 @@ func (g *guest) undoAfterPowerCut() {
 	}
 	g.await("test ! -e /etc/systemd/system/gyrum-undo.timer && ! systemctl is-active gyrum-undo.service")
 
-	g.prints("cat /run/at-boot/authorized_keys", "# nobody")
+	g.prints("cat /run/at-boot/authorized_keys", publicKey)
 	g.hasFiles("/run/at-boot/app", "2", "created", "replaced")
 
 	g.prints("cat /root/.ssh/authorized_keys", key)

@@ -134,6 +134,7 @@ func (r *run) execute(ctx context.Context, e *engine.Engine) error {
 		Parallel: r.Parallel, Rename: r.Rename || e.Target().Host == r.state.JoinedAs(), Confirmer: r.Confirmer, Upgraded: r.Upgraded}}
 	o.Origin = r.Origin
 	o.HashConfirmed = r.HashConfirmed
+	o.KeepsLastWayIn = r.guardsAdministrators()
 	if r.KeepDays > 0 {
 		o.Keep = journal.Retention{MaxAge: time.Duration(r.KeepDays) * Day, AtLeast: r.KeepRuns}
 	}
@@ -149,7 +150,9 @@ func (r *run) execute(ctx context.Context, e *engine.Engine) error {
 		}
 	}
 	g := &guard{run: r, engine: e}
+	hadWayIn := false
 	o.Begun = func(run string, plan *drift.Report) error {
+		hadWayIn = r.guardsAdministrators() && e.AdministratorCanLogIn(ctx, plan)
 		r.keepsSSH = r.mustKeepSSH(ctx, e, plan)
 		if r.ConfirmWithin > 0 && o.Confirm == nil { // otherwise, the list came before the question
 			r.Observer.List(LostTitle, e.Lost(ctx, plan))
@@ -158,7 +161,12 @@ func (r *run) execute(ctx context.Context, e *engine.Engine) error {
 	}
 	o.Ended = func() error {
 		r.logError(e.RememberPorts(ctx)) // the agent examines the host as soon as the lock is free
-		return g.end(context.WithoutCancel(ctx))
+		ctx := context.WithoutCancel(ctx)
+		err := g.end(ctx)
+		if hadWayIn && e.IsLockedOut(ctx) {
+			return errors.Join(err, ErrLockedOut)
+		}
+		return err
 	}
 	o.Progress = func(it drift.Item) {
 		if it.Result == nil {
@@ -253,6 +261,8 @@ func (r *run) finish(ctx context.Context, e *engine.Engine) error {
 		failure = exit.With(code, result.Err)
 	}
 	switch {
+	case errors.Is(result.Err, ErrLockedOut):
+		return r.endLockout(ctx, e, result)
 	case result.Interrupted:
 		return exit.With(result.ExitCode(), errors.New("interrupted: the current action was finished and the rest was skipped; run the same command again to continue"))
 	case failure != nil && r.UndoOn != Never && r.lostSSH(ctx, e):

@@ -203,6 +203,8 @@ type run struct {
 	// keepsRevoked is set for the undo of an outage, which leaves revoked keys and sudo rules
 	// removed.
 	keepsRevoked bool
+	// endsLockout is set with it for the undo of ErrLockedOut, which restores no key at all.
+	endsLockout bool
 	// keepsSSH is set if the plan changes sshd or a firewall, and is meant to leave SSH reachable.
 	keepsSSH bool
 }

@@ -194,15 +194,20 @@ func (r *run) writeUndo(dir string, run *local.Run) (*undo.Result, error) {
 	if isUnconfirmed {
 		run.Log.Records = r.withKeptEntries(run.Log)
 	}
+	applied := r.applied(types)
+	applied.EndsLockout = r.endsLockout
 	if r.keepsRevoked {
 		r.Origin.Revoked = undo.OmitRevocations(run.Log)
+	}
+	if r.endsLockout {
+		r.Origin.Revoked = append(r.Origin.Revoked, applied.OmitRevokedKeys(run.Log)...)
 	}
 	if len(r.Down) > 0 { // the journal lacks what a soak has found
 		run.Log.After = &drift.Report{Verdict: &drift.Verdict{Outages: r.Down}}
 	}
 	hasContent, done := host.ContentTest(r.files(), r.Config.StateDir)
 	defer done()
-	result, err := r.applied(types).WriteUndo(dir, run.Log, r.copies(run.Log), hasContent)
+	result, err := applied.WriteUndo(dir, run.Log, r.copies(run.Log), hasContent)
 	if err != nil {
 		return nil, err
 	}

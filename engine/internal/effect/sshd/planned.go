@@ -39,7 +39,7 @@ func mayConfigure(p string) bool { return strings.Contains(p, "ssh") }
 func (srv *Server) planConfig(ctx context.Context) *plannedConfig {
 	s := &plannedConfig{Directives: &sshdconfig.Directives{}, texts: map[string][]byte{}, real: map[string]string{}}
 	files := srv.plannedFiles(ctx, srv.host.Resources(), func(p, real string, text []byte) { s.real[p], s.texts[real] = real, text })
-	options, err := srv.options()
+	options, err := srv.Options()
 	if err != nil {
 		s.err = err
 		return s

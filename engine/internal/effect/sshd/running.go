@@ -17,7 +17,7 @@ func (srv *Server) otherListeners() []sshdconfig.Listener {
 	}
 	var all []sshdconfig.Listener
 	if srv.running != nil {
-		options, err := srv.options()
+		options, err := srv.Options()
 		if err != nil {
 			return srv.running.SSHListeners() // none is known to have the unit's options
 		}
@@ -26,6 +26,9 @@ func (srv *Server) otherListeners() []sshdconfig.Listener {
 	srv.listeners.Store(&all)
 	return all
 }
+
+// HasOtherListener reports whether an sshd runs with other options than those in ssh.service.
+func (srv *Server) HasOtherListener() bool { return len(srv.otherListeners()) > 0 }
 
 // keyFileFor returns where a running sshd looks for a key.
 func (srv *Server) keyFileFor(l sshdconfig.Listener, f Key) (Key, error) {

@@ -112,7 +112,7 @@ func (srv *Server) configWith(options string, u User) (*sshdconfig.Config, error
 
 // configFor returns the configuration for a user of the sshd in ssh.service.
 func (srv *Server) configFor(u User) (*sshdconfig.Config, error) {
-	options, err := srv.options()
+	options, err := srv.Options()
 	var c *sshdconfig.Config
 	if err == nil {
 		c, err = srv.configWith(options, u)

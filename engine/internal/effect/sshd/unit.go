@@ -18,14 +18,14 @@ const program = "/usr/sbin/sshd"
 
 const sshService, sshSocket, sshdDefaults = "ssh.service", "ssh.socket", "/etc/default/ssh"
 
-// options returns the command line options that ssh.service gives sshd. Without a unit that runs sshd, they are those of the init script.
-func (srv *Server) options() (string, error) {
+// Options returns the command line options that ssh.service gives sshd. Without a unit that runs sshd, they are those of the init script.
+func (srv *Server) Options() (string, error) {
 	return srv.optionsIn(srv.disk())
 }
 
 // Command returns the command line with which ssh.service starts sshd, with some flags before the options. With an error, it lacks these.
 func (srv *Server) Command(flags ...string) ([]string, error) {
-	options, err := srv.options()
+	options, err := srv.Options()
 	return slices.Concat([]string{program}, flags, unitfile.Words(options)), err
 }
 

@@ -41,6 +41,14 @@ type Prunable struct {
 	Readers map[string]string `json:"readers,omitempty"`
 	// Dropped is set once an apply has found it dropped. It stays after the removal, because an undo makes that due again.
 	Dropped bool `json:"dropped,omitempty"`
+	// Revocable is set for an SSH key, which is pruned even if gyrum has not created it. Release
+	// 0.11.0 never sets it, so the keys that were deleted under that release stay.
+	Revocable bool `json:"revocable,omitempty"`
+}
+
+// PrunableOf returns the entry of a declared resource, without its readers.
+func PrunableOf(r *drift.Resource) Prunable {
+	return Prunable{Roles: r.Roles(), Revocable: AccessOf(r) == SSHKey}
 }
 
 // KeyOf returns the id of a resource. For an SSH key or a line, that stands in place of the name, since a resource can get another one.
@@ -181,7 +189,8 @@ func (d *Declared) types() (types []string) {
 // SamePrunable reports whether two records allow the same removals.
 func (d *Declared) SamePrunable(other *Declared) bool {
 	return slices.Equal(d.Roles, other.Roles) && maps.Equal(d.Owners, other.Owners) && maps.EqualFunc(d.Prunable, other.Prunable, func(a, b Prunable) bool {
-		return a.Dropped == b.Dropped && slices.Equal(a.Roles, b.Roles) && maps.Equal(a.Readers, b.Readers)
+		return a.Dropped == b.Dropped && a.Revocable == b.Revocable &&
+			slices.Equal(a.Roles, b.Roles) && maps.Equal(a.Readers, b.Readers)
 	})
 }
 

@@ -1,0 +1,154 @@
+package engine
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"maps"
+	"slices"
+
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/engine/internal/history/baseline"
+	"gyrum.ai/engine/journal"
+	"gyrum.ai/engine/undo"
+)
+
+// The host records the access that its catalog declares, in order to find it once it is deleted.
+
+// accessToRecord returns baseline.Declared.Access for the present catalog. If observe is set, it omits the dropped access that is gone.
+func (e *Engine) accessToRecord(ctx context.Context, observe bool) (map[string]json.RawMessage, error) {
+	var remains []undo.Remains
+	var effects []effect
+	var err error
+	if observe {
+		remains, effects, err = e.observeAccess(ctx)
+	} else {
+		remains, err = e.droppedAccess()
+	}
+	access := map[string]json.RawMessage{}
+	for i, r := range remains {
+		isLeft := !observe || effects[i] != isGone
+		if isLeft && r.Copy == nil {
+			access[r.Key] = r.Earlier.Declared
+		}
+	}
+
+	seen, _ := baseline.ReadDeclared(e.machine.Reading().FS, e.StateDir(), e.target.Host) // a damaged file is replaced
+	for i := range e.declared.Resources {
+		switch r := &e.declared.Resources[i]; baseline.AccessOf(r) {
+		case baseline.NoAccess:
+		case baseline.Account:
+			access[r.ID] = e.accountRecord(r, seen.Access[r.ID], observe)
+		default:
+			access[baseline.KeyOf(r)] = r.View
+		}
+	}
+	return access, err
+}
+
+// hasRecordedAccess reports whether a record has all access that the catalog declares.
+func (e *Engine) hasRecordedAccess(seen *baseline.Declared) bool {
+	for i := range e.declared.Resources {
+		r := &e.declared.Resources[i]
+		access := baseline.AccessOf(r)
+		if access == baseline.NoAccess {
+			continue
+		}
+
+		record := seen.Access[baseline.KeyOf(r)]
+		if record == nil || access == baseline.Account && !baseline.GrantedBy(record).Covers(r) {
+			return false
+		}
+	}
+	return len(seen.FileKeys.With(e.declared.Resources)) == len(seen.FileKeys)
+}
+
+// unrecordedAccess returns the declared resources that let somebody in, and that a record lacks or
+// may not prune yet.
+func (e *Engine) unrecordedAccess(seen *baseline.Declared) (lacking []drift.Resource) {
+	for i := range e.declared.Resources {
+		r := &e.declared.Resources[i]
+		access := baseline.AccessOf(r)
+		if access == baseline.NoAccess || access == baseline.RunningUnit {
+			continue
+		}
+
+		key := baseline.KeyOf(r)
+		if seen.Access[key] == nil || e.prunes() && access == baseline.SSHKey && !seen.Prunable[key].Revocable {
+			lacking = append(lacking, *r)
+		}
+	}
+	return lacking
+}
+
+// recordMatchedAccess is for a saved check without differences. A hub applies nothing to such a
+// host, which would otherwise never learn of access that needs no change. It allows no removal.
+func (e *Engine) recordMatchedAccess(system fsys.FS) error {
+	seen, err := baseline.ReadDeclared(system, e.StateDir(), e.target.Host)
+	lacking := slices.DeleteFunc(e.unrecordedAccess(seen), func(r drift.Resource) bool {
+		return seen.Access[baseline.KeyOf(&r)] != nil
+	})
+	if err != nil || len(lacking) == 0 || !e.reportsAccess() {
+		return err
+	}
+
+	last, err := journal.Load(system, e.StateDir())
+	if err != nil || last.Host != "" && last.Host != e.target.Host { // the record is about that other host
+		return err
+	}
+
+	return baseline.UpdateDeclared(system, e.StateDir(), e.target.Host, func(seen *baseline.Declared) *baseline.Declared {
+		added := map[string]json.RawMessage{}
+		for i := range lacking {
+			added[baseline.KeyOf(&lacking[i])] = lacking[i].View
+		}
+
+		next := *seen
+		next.Access = merged(added, seen.Access)
+		next.FileKeys = seen.FileKeys.With(lacking)
+		next.Owners = e.nextOwners(seen.Owners, lacking)
+		return &next
+	})
+}
+
+// recordAccess is for an adopt. It adds the access that the catalog declares to the record, which may be about another catalog. What
+// a catalog without an id has applied stays with that one.
+func (e *Engine) recordAccess(ctx context.Context, wasApplied func(*drift.Resource) bool) error {
+	access, unread := e.accessToRecord(ctx, false)
+	return errors.Join(unread, baseline.UpdateDeclared(e.machine.Writing().FS, e.StateDir(), e.target.Host, func(seen *baseline.Declared) *baseline.Declared {
+		next := *seen
+		next.Access = merged(seen.Access, access)
+		next.FileKeys = seen.FileKeys.With(e.declared.Resources)
+		taken := slices.DeleteFunc(slices.Clone(e.declared.Resources), func(r drift.Resource) bool {
+			return wasApplied(&r) && seen.Owners[baseline.KeyOf(&r)] == ""
+		})
+		next.Owners = e.nextOwners(seen.Owners, taken)
+		e.addRevocable(&next, taken)
+		return &next
+	}))
+}
+
+// addRevocable lets later applies prune the SSH keys among some resources.
+func (e *Engine) addRevocable(record *baseline.Declared, resources []drift.Resource) {
+	prunable := map[string]baseline.Prunable{}
+	maps.Copy(prunable, record.Prunable)
+	for i := range resources {
+		entry := baseline.PrunableOf(&resources[i])
+		if entry.Revocable {
+			prunable[baseline.KeyOf(&resources[i])] = entry
+		}
+	}
+
+	record.Prunable = prunable
+	if e.catalog.ID() == "" && record.Roles == nil {
+		record.Roles = e.roleNames()
+	}
+}
+
+func merged(earlier, later map[string]json.RawMessage) map[string]json.RawMessage {
+	all := map[string]json.RawMessage{}
+	maps.Copy(all, earlier)
+	maps.Copy(all, later)
+	return all
+}
