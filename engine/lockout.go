@@ -2,8 +2,11 @@ package engine
 
 import (
 	"context"
+	"slices"
+	"strings"
 
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/internal/effect/gates"
 	"gyrum.ai/engine/undo"
 )
 
@@ -14,16 +17,35 @@ func (e *Engine) administrators() (undo.Administrators, bool) {
 	return undo.Administrators{Machine: e.config.Machine, SSHDOptions: options}, err == nil
 }
 
-// AdministratorCanLogIn reports whether one is known to be able to log in by SSH before the actions
-// of a plan.
-func (e *Engine) AdministratorCanLogIn(ctx context.Context, plan *drift.Report) bool {
-	administrators, isKnown := e.administrators()
-	if !isKnown || !administrators.CanLogIn() {
+// MayLockOut reports whether an administrator is known to be able to log in by SSH, and the actions
+// of a plan may end that.
+func (e *Engine) MayLockOut(ctx context.Context, plan *drift.Report) bool {
+	actions := actionsOf(plan)
+	ports := e.reader.JudgeSSH(ctx, actions)
+	changesSSH := len(ports.Resources) > 0
+	if changesSSH && len(ports.Before) == 0 { // the plan may be starting sshd
 		return false
 	}
 
-	ports := e.reader.JudgeSSH(ctx, actionsOf(plan))
-	return len(ports.Resources) == 0 || len(ports.Before) > 0 // otherwise the plan may be starting sshd
+	isRisky := func(r drift.Resource) bool { return actions[r.ID] != "" && mayConcernLogins(&r) }
+	if !changesSSH && !slices.ContainsFunc(e.target.Resources, isRisky) {
+		return false
+	}
+
+	administrators, isKnown := e.administrators()
+	return isKnown && administrators.CanLogIn()
+}
+
+// mayConcernLogins reports whether the action of a resource may change who can log in. Units and most
+// files cannot, so the usual apply reads no account.
+func mayConcernLogins(r *drift.Resource) bool {
+	kind, name := r.Owned()
+	if kind != drift.File || r.Text("state") == "absent" {
+		return kind != drift.Unit
+	}
+
+	isKnown := gates.Has(name, gates.AffectsLogin|gates.HoldsLogins|gates.Restricts)
+	return isKnown || r.LinkTarget() != "" || strings.Contains(name, "ssh") || strings.Contains(name, "key")
 }
 
 // IsLockedOut reports whether sshd runs, and provably no administrator can log in.

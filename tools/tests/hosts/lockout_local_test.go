@@ -61,9 +61,9 @@ func TestALocalApplyLeavesAWayIn(t *testing.T) {
 	t.Parallel()
 	m := bootWithRootOnly(t)
 	const (
-		undone   = "it was undone"
-		refused  = "no administrator could log in by SSH without it"
-		reload   = "- {type: command, id: 'command:reload', run: systemctl reload ssh, " +
+		undone  = "it was undone"
+		refused = "no administrator could log in by SSH without it"
+		reload  = "- {type: command, id: 'command:reload', run: systemctl reload ssh, " +
 			"run_on: ['" + lockoutFile + "']}\n"
 		sudoRule = `- {type: file, path: /etc/sudoers.d/nopw, mode: "0440", content: "nopw ALL=(ALL) %s ALL\n"}` + "\n"
 	)
@@ -80,7 +80,7 @@ func TestALocalApplyLeavesAWayIn(t *testing.T) {
 	}
 
 	locksOut("root", "true",
-		reloadedSSHD("AllowUsers rooot"),
+		sshdSetting("AllowUsers rooot")+"- {type: systemd_unit, name: ssh.service, state: started}\n",
 		reloadedSSHD("PermitRootLogin no"),
 		reloadedSSHD("PubkeyAuthentication no"),
 		"- {type: directory, path: /root, mode: \"0777\"}\n",
