@@ -75,14 +75,14 @@ func (m *managed) endsMaskedEntries() {
 	writers("/srv/a", "ann")
 
 	const directory = "- {type: directory, path: /srv/b, group: games, mode: "
-	applyMasked(directory+"\"0755\"}\n"+acl("/srv/b"))
+	applyMasked(directory + "\"0755\"}\n" + acl("/srv/b"))
 	remedies := m.quotedRemedies()
 	m.Shell("rmdir /srv/b") // the remedy holds for a new host too
 	apply(directory+remedies[0]+"}\n"+acl("/srv/b", remedies[1:]...), "converged")
 	writers("/srv/b", "ann")
 
 	const tree = "- {type: directory, path: /srv/tree, group: games, recursive: true, file_mode: '0640'}\n"
-	applyMasked(tree+acl("/srv/tree/f"))
+	applyMasked(tree + acl("/srv/tree/f"))
 	remedies = m.quotedRemedies()
 	apply(tree+"- "+remedies[0]+"\n"+acl("/srv/tree/f", remedies[1:]...), "converged")
 	writers("/srv/tree/f", "ann")

@@ -25,8 +25,8 @@ type PathChange struct {
 
 // Command is a validator or the test of a service. Its fields are those of host.CommandSpec.
 type Command struct {
-	Argv                     []string
-	Unit                     string
+	Argv                                 []string
+	Unit                                 string
 	AsUnitUser, MayOpenAll, OwnAddresses bool
 	// WholeOutput keeps all of the standard output.
 	WholeOutput bool
