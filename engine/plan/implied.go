@@ -22,6 +22,19 @@ func (s *Step) ImpliedInputs() []string {
 	return append(facts.Reloads, facts.Restarts...)
 }
 
+// lacksOnlyImplied reports whether a unit has yet to load some inputs, and all of them are implied.
+// Those never turn a reload into a restart.
+func (s *Step) lacksOnlyImplied() bool {
+	var facts struct {
+		Stale []string `json:"stale_inputs"`
+	}
+	_ = json.Unmarshal(OrNull(s.Observation.Facts), &facts) // facts of another form are not a unit's
+
+	implied := s.ImpliedInputs()
+	isListed := func(input string) bool { return !slices.Contains(implied, input) }
+	return len(facts.Stale) > 0 && !slices.ContainsFunc(facts.Stale, isListed)
+}
+
 // awaited returns the steps that change an input of s, and that it waits for. A unit that has
 // something to load before a command which may use it does not wait for an implied input behind
 // that command: certbot needs the site that proves a name, and the site with TLS needs certbot.

@@ -81,7 +81,7 @@ func Recheck(ctx context.Context, observer Observer, steps []*Step, remaining fu
 		diffType(ctx, observer, typ, some, remaining)
 	}
 	for i, now := range all {
-		if steps[i].StartsUnit() && now.Decision != nil {
+		if steps[i].StartsUnit() && now.Decision != nil && !now.lacksOnlyImplied() {
 			now.Decision = restartForReload(*now.Decision)
 		}
 	}
