@@ -196,7 +196,7 @@ import (
 		// With true, nothing can start the unit, and it need not exist. With false, a mask is removed. Unmanaged if omitted.
 		masked?: bool | error("true or false, without quotes")
 		// A command that validates the unit's configuration before changed files are installed, such as `nginx -t`; written like `run`.
-		// It runs when a file of `unit_file`, `restart_on` or `reload_on` changes. If it fails, none of them changes, and the unit keeps running.
+		// It runs when `unit_file` or a file that is an input of the unit changes. If it fails, none of them changes, and the unit keeps running.
 		validate?: #Run | error("a string for /bin/sh -c, or a list of strings run without a shell; no literal secret (R11)")
 		// A probe on this host that the running unit must pass. An apply waits for it, and a check reports a failure as drift.
 		health?: #Health | error("{tcp: PORT} or {http: \"http://127.0.0.1:PORT/PATH\"}, optionally with address, status, timeout and listener")

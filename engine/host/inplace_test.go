@@ -20,8 +20,9 @@ func TestAValidatorRunsAsItsUnitsUserOnTheHostItself(t *testing.T) {
 		isWritten bool
 	}{
 		"it passes":                {"www-data", 0, []bool{true}, true},
-		"it needs root":            {"www-data", 1, []bool{true, false}, true},
-		"it fails as root too":     {"www-data", 2, []bool{true, false}, false},
+		"it needs a private file":  {"www-data", 1, []bool{true, true}, true},
+		"it needs root":            {"www-data", 2, []bool{true, true, false}, true},
+		"it fails as root too":     {"www-data", 3, []bool{true, true, false}, false},
 		"the service has no user":  {"", 1, []bool{false}, false},
 		"the service runs as root": {"root", 1, []bool{false}, false},
 	} {

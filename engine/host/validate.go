@@ -109,8 +109,7 @@ func (w *Writer) ForgetLoaded(ctx context.Context) error {
 	defer w.mu.Unlock()
 	w.r.CloseFolders()
 	w.r.cfg.Accounts.Forget()
-	w.readers.LoadAgain(ctx)
-	return errors.Join(w.readers.ForgetLoaded(ctx), w.readers.RecordComplaints(ctx))
+	return errors.Join(w.readers.LoadAgain(ctx), w.readers.ForgetLoaded(ctx), w.readers.RecordComplaints(ctx))
 }
 
 // Loads returns what this apply knows about the files that services have yet to load.

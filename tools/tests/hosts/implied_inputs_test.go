@@ -107,7 +107,9 @@ func reloadsForEveryKindOfFile(m *managed) {
 
 func loadsBeforeAndAfterACommand(m *managed) {
 	prove := fmt.Sprintf("- {type: command, id: command:prove, run: %q, creates: /root/proved}\n", connectTo(8011)+" && touch /root/proved")
-	m.deploys(0, answeringSite("proof", 8011, "proof")+startedUnit("nginx")+prove+answeringSite("tls", 8012, "tls"))
+	m.keepsRunning("nginx", func() {
+		m.deploys(0, answeringSite("proof", 8011, "proof")+startedUnit("nginx")+prove+answeringSite("tls", 8012, "tls"))
+	})
 	m.awaitAnswer(8012, "tls")
 }
 
@@ -252,6 +254,10 @@ func loadsChangedKeys(m *managed) {
 	m.prints(read, "71 4 32")
 	m.says(0, sshUndo)
 	m.prints(read, "70 4 32")
+
+	m.deploys(2, storyFile(file, keys+"net.ipv4.ip_default_ttl = many\n"), "the kernel has refused a value")
+	m.deploys(0, storyFile(file, keys+"net.ipv4.ip_default_ttl = 72\n"))
+	m.prints("cat /proc/sys/net/ipv4/ip_default_ttl", "72")
 }
 
 func createsTemporaryFiles(m *managed) {

@@ -95,11 +95,22 @@ func changeStartSettings(t *testing.T, m *managed) {
 		m.Shell("systemctl start " + c.unit)
 		m.resources(fmt.Sprintf(`- {type: line, path: %[1]s, key: s, line: "%[2]s = %[3]s", match: "^%[2]s"}
 			- {type: systemd_unit, name: %[4]s.service, state: started, reload_on: ["line:%[1]s#s"]}`, c.file, c.setting, c.value, c.unit))
-		expectReport(t, "the apply", m.apply(), 0)
-		expectReport(t, "the check", m.check(), 0, c.setting+" needs a restart")
+		expectReport(t, "the apply", m.apply(), 2)
+		expectReport(t, "the check", m.check(), 2, c.setting+" needs a restart")
 		m.Shell("systemctl restart " + c.unit)
 		m.awaitNoWarning()
 		m.answers(c.ask, c.answer)
 		m.Shell("systemctl stop " + c.unit)
 	}
+
+	// Without a list, Postfix is only reloaded too.
+	m.Shell("systemctl start postfix")
+	m.resources(`- {type: line, path: /etc/postfix/main.cf, key: s, line: "inet_interfaces = all", match: "^inet_interfaces"}
+		- {type: line, path: /etc/postfix/main.cf, key: b, line: "smtpd_banner = t ESMTP reloaded", match: "^smtpd_banner"}
+		- {type: systemd_unit, name: postfix.service, state: started}`)
+	m.keepsRunning("postfix", func() { expectReport(t, "the apply", m.apply(), 2, "inet_interfaces needs a restart") })
+	m.await(`bash -c 'head -1 </dev/tcp/127.0.0.1/25' | grep reloaded`)
+	m.Shell("systemctl restart postfix")
+	m.converge()
+	m.Shell("systemctl stop postfix")
 }

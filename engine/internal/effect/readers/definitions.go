@@ -74,7 +74,8 @@ func (s *Survey) keepsSettings(ctx context.Context, p string) bool {
 
 	isForManager := func(one unitfile.Setting) bool {
 		begins := func(name string) bool { return strings.HasPrefix(one.Key, name) }
-		return one.Section == "Unit" || one.Section == "Install" || one.Section == "Service" && slices.ContainsFunc(forManager, begins)
+		appliesAtOnce := one.Section == "Service" && slices.ContainsFunc(forManager, begins)
+		return one.Section == "Unit" || one.Section == "Install" || appliesAtOnce
 	}
 	settings := func(text []byte) unitfile.Settings { return slices.DeleteFunc(unitfile.Parse("", text), isForManager) }
 	return slices.Equal(settings(diskFiles{s.host}.Read(p)), settings(planned.Content))

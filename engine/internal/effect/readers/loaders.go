@@ -15,6 +15,12 @@ import (
 
 // This file loads the files that no process keeps in memory, and that would wait for a boot.
 
+const sysctlUnit = services.Sysctl + ".service"
+
+// isRefusedValue reports whether a record is that of a failed load of sysctl.d. Setting has the
+// program's message then.
+func (d dueLoad) isRefusedValue() bool { return d.Unit == sysctlUnit && d.Setting != "" }
+
 // loaderOf returns the installed service that has a Loader for a path, and false if there is none.
 func (s *Survey) loaderOf(p string) (services.Service, bool) {
 	for _, service := range services.Readers(p) {
@@ -48,11 +54,20 @@ func (a *Apply) prepareLoader(ctx context.Context, e Edit) {
 	args := []string{e.Path}
 	if service.Name == services.Sysctl {
 		// Another program, such as Docker, may have given the file's other keys other values.
-		args = sysctl.ChangedKeys(string(diskFiles{s.host}.Read(e.Path)), a.textAfter(ctx, e))
+		args = sysctl.ChangedKeys(s.loadedText(e.Path), a.textAfter(ctx, e))
 	}
 	if len(args) > 0 {
 		a.loaders[e.Path] = "set -- " + tool.ShellWords(args) + "\n" + service.Loader
 	}
+}
+
+// loadedText returns the present content of a file, or "" if its last load has failed.
+func (s *Survey) loadedText(p string) string {
+	recorded, _ := s.recordedLoads() // checks report that
+	if slices.ContainsFunc(recorded, func(d dueLoad) bool { return d.Path == p && d.isRefusedValue() }) {
+		return ""
+	}
+	return string(diskFiles{s.host}.Read(p))
 }
 
 // textAfter returns the content to which an edit leads.
@@ -62,7 +77,8 @@ func (a *Apply) textAfter(ctx context.Context, e Edit) string {
 	}
 	owner := a.survey.host.Owner(e.Path)
 	if owner != nil && owner.LinkTarget() != "" {
-		files := declaredFiles{diskFiles: diskFiles{a.survey.host}, catalog: a.survey.host, ctx: ctx, at: a.survey.resourcesByPath()}
+		files := declaredFiles{diskFiles: diskFiles{a.survey.host}, catalog: a.survey.host, ctx: ctx,
+			at: a.survey.resourcesByPath()}
 		return string(files.Read(e.Path))
 	}
 	return a.survey.settingsIn(e.Staged)
@@ -82,17 +98,33 @@ func (a *Apply) Load(ctx context.Context, p string) (note string) {
 	}
 	if said == "" {
 		delete(a.loaders, p)
+		delete(a.failedLoads, p)
 		return ""
 	}
-	a.failedLoads[p] = true
 	reason, _, _ := strings.Cut(a.writer.Hide(ctx, said), "\n")
+	a.failedLoads[p] = reason
 	return "it could not be loaded, so the apply tries once more at its end: " + reason
 }
 
 // LoadAgain repeats the loads that have failed, because later actions may have brought what they
-// lacked, such as a user.
-func (a *Apply) LoadAgain(ctx context.Context) {
-	for _, p := range slices.Sorted(maps.Keys(a.failedLoads)) {
-		a.Load(ctx, p)
+// lacked, such as a user. It records the files with a value that the kernel still refuses.
+func (a *Apply) LoadAgain(ctx context.Context) error {
+	recorded, err := a.survey.readDueLoads()
+	if err != nil {
+		return nil // checks report that
 	}
+	isReplaced := func(d dueLoad) bool { return d.isRefusedValue() && a.edited[d.Path] != "" }
+	due := slices.DeleteFunc(slices.Clone(recorded), isReplaced)
+
+	for _, p := range slices.Sorted(maps.Keys(a.failedLoads)) {
+		service, _ := a.survey.loaderOf(p)
+		if a.Load(ctx, p) != "" && service.Name == services.Sysctl {
+			due = append(due, dueLoad{Path: p, Resource: a.edited[p], At: a.writer.Now(), Unit: sysctlUnit,
+				Load: services.Restart, Setting: a.failedLoads[p]})
+		}
+	}
+	if slices.Equal(due, recorded) {
+		return nil
+	}
+	return a.writeDueLoads(due)
 }

@@ -241,10 +241,10 @@ type Apply struct {
 	firstSearch func() (*runnable.Search, []runnable.Obstacle)
 	// edited has the id of the resource that changed each file last.
 	edited map[string]string
-	// loaders has the script that has yet to load each changed file, and failedLoads the files
-	// for which it has failed.
+	// loaders has the script that has yet to load each changed file, and failedLoads the
+	// reason if that has failed.
 	loaders     map[string]string
-	failedLoads map[string]bool
+	failedLoads map[string]string
 	// passing guards passed, which has the last tests that each file has passed, open, and results.
 	passing sync.Mutex
 	passed  map[string][]*Test
@@ -262,5 +262,6 @@ func NewApply(survey *Survey, writer Writer, preview Preview) *Apply {
 	})
 
 	return &Apply{survey: survey, writer: writer, preview: preview, edited: map[string]string{}, passed: map[string][]*Test{},
-		results: map[string][]string{}, loaders: map[string]string{}, failedLoads: map[string]bool{}, firstSearch: firstSearch}
+		results: map[string][]string{}, loaders: map[string]string{}, failedLoads: map[string]string{},
+		firstSearch: firstSearch}
 }

@@ -93,6 +93,10 @@ func (d dueLoad) warning() drift.Reason {
 	if d.Compiled != "" {
 		return drift.Reason{Code: reasonNotCompiled, Text: fmt.Sprintf("%s was not compiled; run %s", d.Path, d.Command)}
 	}
+	if d.isRefusedValue() {
+		const text = "the kernel has refused a value of %s (%s); correct it in the catalog, and apply"
+		return drift.Reason{Code: reasonNotLoaded, Text: fmt.Sprintf(text, d.Path, d.Setting)}
+	}
 	if d.Setting != "" {
 		remedy := "run systemctl restart " + tool.ShellQuote(d.Unit)
 		if d.Command != "" {
