@@ -215,6 +215,17 @@ func TestAServiceThatIsActiveMustWork(t *testing.T) {
 		m.Shell("systemctl stop crash taken.socket")
 		m.converge()
 		m.Shell("test $(curl -s 127.0.0.1:8081) = new")
+
+		// The unit does not list its file.
+		m.Shell("systemd-run -q -u taken2 --socket-property ListenStream=0.0.0.0:8090 sleep 600; systemd-run -q -u crash2 sh /srv/crash")
+		m.resources(`
+		- {type: file, path: /etc/nginx/nginx.conf, content: "pid /run/nginx.pid; error_log /var/log/nginx/error.log; ` +
+			`events {} http { server { listen 8080; listen 8081; listen 8090; } }"}
+		- {type: systemd_unit, name: nginx.service, state: started}`)
+		fails(m, "rejected the reload")
+		fails(m, "rejected the reload")
+		m.Shell("systemctl stop crash2 taken2.socket")
+		m.converge()
 	})
 
 	t.Run("a port that is kept in the catalog", func(t *testing.T) {
@@ -225,6 +236,8 @@ func TestAServiceThatIsActiveMustWork(t *testing.T) {
 		move := func(from, to string) {
 			m.Shell("sed -i s/" + from + "/" + to + "/ /etc/nginx/nginx.conf; systemctl restart nginx")
 		}
+		nginx(m, "", "listen 8080; listen 8081; return 200 new;")
+		m.converge()
 		move("8081", "8082")
 		if !complains() {
 			t.Error("doctor misses a lost port")

@@ -171,6 +171,10 @@ func (s *Survey) isDue(ctx context.Context, d dueLoad) (bool, error) {
 	if systemdpath.Holds(d.Path) && !systemdpath.Quadlet(d.Path) {
 		return s.hasOldProcess(ctx, d)
 	}
+	if s.awaitsOwnReload(ctx, d) {
+		started, err := s.starts.StartedAt(ctx, d.Unit)
+		return started != 0 && started < d.At, err
+	}
 	loaded, hasProcess, err := s.loads.ConfigurationLoaded(ctx, d.Unit, d.Worker)
 	if err != nil || loaded == 0 || d.Guessed && !hasProcess {
 		return false, err
