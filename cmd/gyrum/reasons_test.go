@@ -147,3 +147,19 @@ func literalOf(e ast.Expr) string {
 	text, _ := strconv.Unquote(literal.Value) // a number is no code
 	return codeForm.FindString(text)
 }
+
+func TestTheManualListsTheProblems(t *testing.T) {
+	page, err := os.ReadFile("../../docs/reference/scheduled-checks.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, table, _ := strings.Cut(string(page), "| subject | codes |")
+	table, _, _ = strings.Cut(table, "\n\n")
+
+	for _, w := range drift.Reasons() {
+		isListed := strings.Contains(table, "`"+w.Name+"`")
+		if isListed != (w.Class == drift.ClassProblem) {
+			t.Errorf("%s has the class %s, but is in the table of problems: %v", w.Name, w.Class, isListed)
+		}
+	}
+}
