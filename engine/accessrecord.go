@@ -16,7 +16,8 @@ import (
 
 // The host records the access that its catalog declares, in order to find it once it is deleted.
 
-// accessToRecord returns baseline.Declared.Access for the present catalog. If observe is set, it omits the dropped access that is gone.
+// accessToRecord returns baseline.Declared.Access for the present catalog. If observe is set, it
+// omits the dropped access that is gone.
 func (e *Engine) accessToRecord(ctx context.Context, observe bool) (map[string]json.RawMessage, error) {
 	var remains []undo.Remains
 	var effects []effect
@@ -26,6 +27,7 @@ func (e *Engine) accessToRecord(ctx context.Context, observe bool) (map[string]j
 	} else {
 		remains, err = e.droppedAccess()
 	}
+
 	access := map[string]json.RawMessage{}
 	for i, r := range remains {
 		isLeft := !observe || effects[i] != isGone
@@ -36,7 +38,8 @@ func (e *Engine) accessToRecord(ctx context.Context, observe bool) (map[string]j
 
 	seen, _ := baseline.ReadDeclared(e.machine.Reading().FS, e.StateDir(), e.target.Host) // a damaged file is replaced
 	for i := range e.declared.Resources {
-		switch r := &e.declared.Resources[i]; baseline.AccessOf(r) {
+		r := &e.declared.Resources[i]
+		switch baseline.AccessOf(r) {
 		case baseline.NoAccess:
 		case baseline.Account:
 			access[r.ID] = e.accountRecord(r, seen.Access[r.ID], observe)
@@ -57,7 +60,7 @@ func (e *Engine) hasRecordedAccess(seen *baseline.Declared) bool {
 		}
 
 		record := seen.Access[baseline.KeyOf(r)]
-		if record == nil || access == baseline.Account && !baseline.GrantedBy(record).Covers(r) {
+		if record == nil || (access == baseline.Account && !baseline.GrantedBy(record).Covers(r)) {
 			return false
 		}
 	}
@@ -75,7 +78,7 @@ func (e *Engine) unrecordedAccess(seen *baseline.Declared) (lacking []drift.Reso
 		}
 
 		key := baseline.KeyOf(r)
-		if seen.Access[key] == nil || e.prunes() && access == baseline.SSHKey && !seen.Prunable[key].Revocable {
+		if seen.Access[key] == nil || (e.prunes() && access == baseline.SSHKey && !seen.Prunable[key].Revocable) {
 			lacking = append(lacking, *r)
 		}
 	}
@@ -94,11 +97,11 @@ func (e *Engine) recordMatchedAccess(system fsys.FS) error {
 	}
 
 	last, err := journal.Load(system, e.StateDir())
-	if err != nil || last.Host != "" && last.Host != e.target.Host { // the record is about that other host
+	if err != nil || (last.Host != "" && last.Host != e.target.Host) { // the record is about that other host
 		return err
 	}
 
-	return baseline.UpdateDeclared(system, e.StateDir(), e.target.Host, func(seen *baseline.Declared) *baseline.Declared {
+	addLacking := func(seen *baseline.Declared) *baseline.Declared {
 		added := map[string]json.RawMessage{}
 		for i := range lacking {
 			added[baseline.KeyOf(&lacking[i])] = lacking[i].View
@@ -109,14 +112,15 @@ func (e *Engine) recordMatchedAccess(system fsys.FS) error {
 		next.FileKeys = seen.FileKeys.With(lacking)
 		next.Owners = e.nextOwners(seen.Owners, lacking)
 		return &next
-	})
+	}
+	return baseline.UpdateDeclared(system, e.StateDir(), e.target.Host, addLacking)
 }
 
-// recordAccess is for an adopt. It adds the access that the catalog declares to the record, which may be about another catalog. What
-// a catalog without an id has applied stays with that one.
+// recordAccess is for an adopt. It adds the access that the catalog declares to the record, which
+// may be about another catalog. What a catalog without an id has applied stays with that one.
 func (e *Engine) recordAccess(ctx context.Context, wasApplied func(*drift.Resource) bool) error {
 	access, unread := e.accessToRecord(ctx, false)
-	return errors.Join(unread, baseline.UpdateDeclared(e.machine.Writing().FS, e.StateDir(), e.target.Host, func(seen *baseline.Declared) *baseline.Declared {
+	addAccess := func(seen *baseline.Declared) *baseline.Declared {
 		next := *seen
 		next.Access = merged(seen.Access, access)
 		next.FileKeys = seen.FileKeys.With(e.declared.Resources)
@@ -126,7 +130,10 @@ func (e *Engine) recordAccess(ctx context.Context, wasApplied func(*drift.Resour
 		next.Owners = e.nextOwners(seen.Owners, taken)
 		e.addRevocable(&next, taken)
 		return &next
-	}))
+	}
+
+	err := baseline.UpdateDeclared(e.machine.Writing().FS, e.StateDir(), e.target.Host, addAccess)
+	return errors.Join(unread, err)
 }
 
 // addRevocable lets later applies prune the SSH keys among some resources.

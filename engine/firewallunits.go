@@ -13,12 +13,14 @@ import (
 )
 
 // firewallProgram matches the name of a program that loads or flushes rules, as a word of a script.
-var firewallProgram = lazy.Regexp(`(?m)(^|[\s/"'=;&|(-])(nft|ip6?tables(-[a-z-]+)?|ufw|netfilter-persistent|ferm|shorewall6?)($|[\s"';)])`)
+var firewallProgram = lazy.Regexp(`(?m)(^|[\s/"'=;&|(-])` +
+	`(nft|ip6?tables(-[a-z-]+)?|ufw|netfilter-persistent|ferm|shorewall6?)` +
+	`($|[\s"';)])`)
 
 const longestScript = 1 << 20
 
-// firewallUsers returns the ids of the pruned oneshot services whose ExecStop= changes the firewall,
-// and, if there is one, those of the commands that visibly change it too.
+// firewallUsers returns the ids of the pruned oneshot services whose ExecStop= changes the
+// firewall, and, if there is one, those of the commands that visibly change it too.
 func (e *Engine) firewallUsers(resources []drift.Resource) map[string]bool {
 	tree := files.Own(e.machine.Reading().FS)
 	users := map[string]bool{}
@@ -49,7 +51,8 @@ func (e *Engine) firewallUsers(resources []drift.Resource) map[string]bool {
 	return users
 }
 
-// changesFirewall reports whether a command line, or a script that it names, has a firewall program.
+// changesFirewall reports whether a command line, or a script that it names, has a
+// firewall program.
 func changesFirewall(tree files.Tree, argv []string) bool {
 	line := strings.Join(argv, " ")
 	isFirewallScript := func(word string) bool {
@@ -57,7 +60,9 @@ func changesFirewall(tree files.Tree, argv []string) bool {
 		if !path.IsAbs(file) {
 			return false
 		}
-		if info, _, err := tree.Follow(file); err != nil || info.Size > longestScript {
+
+		info, _, err := tree.Follow(file)
+		if err != nil || info.Size > longestScript {
 			return false
 		}
 

@@ -185,8 +185,8 @@ func (e *Engine) observeAccess(ctx context.Context) ([]undo.Remains, []effect, e
 	return remains, effects, err
 }
 
-// isInDeclaredFile reports whether a resource is an SSH key in a file whose whole content the catalog declares, or in
-// a declared line or block of its file.
+// isInDeclaredFile reports whether a resource is an SSH key in a file whose whole content the
+// catalog declares, or in a declared line or block of its file.
 func (e *Engine) isInDeclaredFile(key *drift.Resource, declared func() func(drift.ThingKind, string) bool) bool {
 	file := e.reader.KeyFile(key)
 	if file == "" {

@@ -36,8 +36,8 @@ func (e *Engine) MayLockOut(ctx context.Context, plan *drift.Report) bool {
 	return isKnown && administrators.CanLogIn()
 }
 
-// mayConcernLogins reports whether the action of a resource may change who can log in. Units and most
-// files cannot, so the usual apply reads no account.
+// mayConcernLogins reports whether the action of a resource may change who can log in. Units and
+// most files cannot, so the usual apply reads no account.
 func mayConcernLogins(r *drift.Resource) bool {
 	kind, name := r.Owned()
 	if kind != drift.File || r.Text("state") == "absent" {

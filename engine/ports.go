@@ -16,7 +16,8 @@ import (
 // A port that is changed on the host first, and in the catalog afterwards, gets no apply that would
 // record it. So a changed declaration that is already in sync outdates the recorded ports too.
 
-// RememberPorts records what Examine compares the open ports of this machine with. Call it after an apply.
+// RememberPorts records what Examine compares the open ports of this machine with. Call it
+// after an apply.
 func (e *Engine) RememberPorts(ctx context.Context) error {
 	if !e.recordsPorts() {
 		return nil
@@ -37,7 +38,8 @@ func (e *Engine) redeclared(system fsys.ReadFS, resources []drift.Resource) []st
 	return status.Redeclared(system, e.StateDir(), resources)
 }
 
-// isAnyInSync reports whether a report lacks an item for one of the checked resources with some ids.
+// isAnyInSync reports whether a report lacks an item for one of the checked resources
+// with some ids.
 func isAnyInSync(ids []string, report *drift.Report) bool {
 	differs := map[string]bool{}
 	for _, it := range report.Items {
@@ -46,7 +48,8 @@ func isAnyInSync(ids []string, report *drift.Report) bool {
 	return slices.ContainsFunc(ids, func(id string) bool { return !differs[id] })
 }
 
-// revisePorts precedes the record of a report in the status, which ends the chance to notice a change.
+// revisePorts precedes the record of a report in the status, which ends the chance to
+// notice a change.
 func (e *Engine) revisePorts(system fsys.FS, checked []drift.Resource, report *drift.Report) {
 	if isAnyInSync(e.redeclared(system, checked), report) {
 		ctx := context.Background()

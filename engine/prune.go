@@ -184,7 +184,8 @@ func (e *Engine) findRemovals(
 	var keys []undo.DeletedKey
 	for _, key := range slices.Sorted(maps.Keys(dropped)) {
 		if dropped[key].Revocable && access[key] != nil {
-			keys = append(keys, undo.DeletedKey{Earlier: baseline.ResourceOf(access[key]), WasDue: dropped[key].Dropped})
+			earlier := baseline.ResourceOf(access[key])
+			keys = append(keys, undo.DeletedKey{Earlier: earlier, WasDue: dropped[key].Dropped})
 		}
 	}
 
@@ -428,7 +429,8 @@ func (e *Engine) NeedsRecord() bool {
 	}
 
 	last, err := journal.LastApply(system, e.StateDir())
-	return err == nil && last != "" || len(e.unrecordedAccess(seen)) > 0 // without a run, gyrum has created nothing
+	hasRun := err == nil && last != "" // without a run, gyrum has created nothing
+	return hasRun || len(e.unrecordedAccess(seen)) > 0
 }
 
 // needlessRemovals returns the ids of the removals that were in sync without an action.

@@ -56,7 +56,8 @@ func (e *Engine) ignoredCopies(ctx context.Context, remains []undo.Remains, copi
 	}
 
 	for n, look := range e.observeEarlier(ctx, keys) {
-		if look.decision != nil && slices.Contains([]string{problem.KeyIgnored, problem.Overruled}, look.decision.Reason.Code) {
+		if look.decision != nil &&
+			slices.Contains([]string{problem.KeyIgnored, problem.Overruled}, look.decision.Reason.Code) {
 			ignored = append(ignored, asked[n])
 		}
 	}

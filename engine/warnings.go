@@ -44,18 +44,23 @@ func (e *Engine) declarationWarnings(r *drift.Resource) (all []drift.Reason) {
 	for _, p := range e.declared.Pitfalls(r.ID) {
 		all = append(all, p.Reason())
 	}
-	if remedy := misnamedDropIn(r); remedy != "" {
+
+	remedy := misnamedDropIn(r)
+	if remedy != "" {
 		text := "systemd does not read this file as a drop-in; " + remedy
 		all = append(all, drift.Reason{Code: problem.SkippedFile, Text: text})
 	}
 
 	const ignored = "field-ignored"
 	if idleFileMode(r) {
-		all = append(all, drift.Reason{Code: ignored, Text: "file_mode applies to no file here; add recursive: true, or a source"})
+		text := "file_mode applies to no file here; add recursive: true, or a source"
+		all = append(all, drift.Reason{Code: ignored, Text: text})
 	}
 	for _, field := range []string{"executable_mode", "directory_mode"} {
-		if r.CustomTraits == nil && !declares.Absent(r) && cmp.Or(r.Text(field), "keep") != "keep" && !r.Enables("recursive") {
-			all = append(all, drift.Reason{Code: ignored, Text: field + " applies to nothing here; add recursive: true"})
+		hasMode := cmp.Or(r.Text(field), "keep") != "keep"
+		if r.CustomTraits == nil && !declares.Absent(r) && hasMode && !r.Enables("recursive") {
+			text := field + " applies to nothing here; add recursive: true"
+			all = append(all, drift.Reason{Code: ignored, Text: text})
 		}
 	}
 	return all
@@ -78,7 +83,8 @@ func (e *Engine) dropInWarnings(s *plan.Step) (all []drift.Reason) {
 			dropIns = append(dropIns, file)
 		case file == s.Resource.Text("unit_file"):
 		case e.hidesDeclaredFile(file):
-			text := "the undeclared " + file + " replaces the declared unit file; declare it as a file with state: absent"
+			text := "the undeclared " + file +
+				" replaces the declared unit file; declare it as a file with state: absent"
 			all = append(all, drift.Reason{Code: problem.Overridden, Text: text})
 		default:
 			all = append(all, drift.Reason{Code: reasonDropIn, Text: "an undeclared file replaces the unit's own: " + file + advice})
@@ -106,7 +112,7 @@ func (e *Engine) unloaded(ctx context.Context, s *plan.Step) []drift.Reason {
 	return e.reader.Unloaded(ctx, &s.Resource, changesContent(s))
 }
 
-// loaderNote says if the apply will load the new content of a step's file.
+// loaderNote returns a note if the apply will load the new content of a step's file.
 func (e *Engine) loaderNote(ctx context.Context, s *plan.Step) string {
 	if !changesContent(s) {
 		return ""

@@ -134,7 +134,8 @@ func TestADegradedHostIsNotReadyForPromotion(t *testing.T) {
 	r.Status.DroppedAccess = []leftover.Access{{ID: "ssh_key:root#dave", EndedBy: leftover.Cleanup}}
 	publish(t, f.broker.Conn, r)
 	f.await("deleted access degrades it", func(v *view.Fleet) bool { return v.Hosts[1].Health == view.Degraded })
-	if host := f.fleet.View(filter.Filter{}, time.Now()).Hosts[1]; host.State != filter.Drift || host.Sync != filter.Drift {
+	host := f.fleet.View(filter.Filter{}, time.Now()).Hosts[1]
+	if host.State != filter.Drift || host.Sync != filter.Drift {
 		t.Errorf("a host with a problem has the states %s and %s", host.State, host.Sync)
 	}
 	wantText(t, f.get("/infra/hosts/web-2"), "root#dave is no longer in the catalog", "gyrum ssh cleanup web-2")

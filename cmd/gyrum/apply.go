@@ -104,7 +104,9 @@ func (a *applyFlags) addUndoOn(cmd *cobra.Command) {
 	for _, policy := range change.Policies {
 		a.undoOn.of = append(a.undoOn.of, string(policy))
 	}
-	cmd.Flags().Var(&a.undoOn, "undo-on", "when to undo the changes automatically; each value includes those before it (undo_on of catalog.yaml, or unhealthy)")
+	cmd.Flags().Var(&a.undoOn, "undo-on",
+		"when to undo the changes automatically; each value includes those before it "+
+			"(undo_on of catalog.yaml, or unhealthy)")
 }
 
 // resolveUndoOn checks that no other flag contradicts --undo-on.

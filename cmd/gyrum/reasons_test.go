@@ -33,7 +33,8 @@ func TestEveryReasonIsExplained(t *testing.T) {
 	}
 
 	for _, use := range uses {
-		switch class := classes[use.code]; {
+		class := classes[use.code]
+		switch {
 		case class == "":
 			t.Errorf("drift.Reasons has no entry for the code %s (%s)", use.code, use.file)
 		case class == drift.ClassDifference && use.isWarning:
@@ -79,7 +80,8 @@ func codesOfSources(t *testing.T, dir string) (uses []codeUse) {
 		}
 		ast.Inspect(parsed, func(n ast.Node) bool {
 			expr, isWarning := codeIn(n, filepath.ToSlash(file))
-			if code := literalOf(expr); code != "" {
+			code := literalOf(expr)
+			if code != "" {
 				uses = append(uses, codeUse{code, file, isWarning})
 			}
 			return true
@@ -94,10 +96,12 @@ func codesOfSources(t *testing.T, dir string) (uses []codeUse) {
 
 var (
 	// warningCall matches the functions whose first argument is the code of a warning.
-	warningCall = regexp.MustCompile(`/plugins/.* (&\{warning Decision\}|warning)$|/host/doubts\.go add$| &\{p defeat\}$`)
+	warningCall = regexp.MustCompile(`/plugins/.* (&\{warning Decision\}|warning)$|` +
+		`/host/doubts\.go add$| &\{p defeat\}$`)
 	// codeConstant matches the constants that are codes, each behind its file.
 	codeConstant = regexp.MustCompile(`/engine/.* [rR]eason[A-Z]\w*$`)
-	// warningConstant is the same for the codes of warnings, such as the rules whose findings reach plans.
+	// warningConstant is the same for the codes of warnings, such as the rules whose findings
+	// reach plans.
 	warningConstant = regexp.MustCompile(`/problem/problem\.go |/(inert/inert|manifest/pitfalls)\.go Rule`)
 )
 
@@ -134,7 +138,8 @@ func nameOf(e ast.Expr) string { return fmt.Sprint(e) }
 
 var codeForm = regexp.MustCompile(`^[a-z]+(-[a-z]+)*$`)
 
-// literalOf returns the code that an expression has as a literal, also as the last choice of cmp.Or.
+// literalOf returns the code that an expression has as a literal, also as the last
+// choice of cmp.Or.
 func literalOf(e ast.Expr) string {
 	if call, ok := e.(*ast.CallExpr); ok && nameOf(call.Fun) == "&{cmp Or}" {
 		e = call.Args[len(call.Args)-1]

@@ -19,7 +19,14 @@ type sshRelay struct {
 func newSSHRelayCmds(p *program, f *sshFlags) (all []*cobra.Command) {
 	for _, r := range []sshRelay{{
 		name: "status", short: "Show what the last apply or check found on each host",
-		long: "status runs gyrum status on each host. It shows what the last apply, scheduled check or\ngyrum ssh check --save recorded, and how long ago. It examines a host only if a rollout has\nfailed there, to see whether the host is well again. It says if that check used another commit\nthan your checkout has.\n\nHosts check themselves if the catalog has check_schedule. That check also runs doctor, and\nstatus shows its problems with their age. status exits with 1 if the check has failed, is\noverdue or could not deliver an alert, and unless the catalog has fail_on_problems: false, also\nfor a finding of doctor.",
+		long: "status runs gyrum status on each host. It shows what the last apply, scheduled check or\n" +
+			"gyrum ssh check --save recorded, and how long ago. It examines a host only if a rollout has\n" +
+			"failed there, to see whether the host is well again. It says if that check used another commit\n" +
+			"than your checkout has.\n\n" +
+			"Hosts check themselves if the catalog has check_schedule. That check also runs doctor, and\n" +
+			"status shows its problems with their age. status exits with 1 if the check has failed, is\n" +
+			"overdue or could not deliver an alert, and unless the catalog has fail_on_problems: false, also\n" +
+			"for a finding of doctor.",
 	}, {
 		name: "doctor", short: "Find out whether what is deployed on each host works",
 		long: "doctor checks whether each host is healthy, and whether the login and sudo work. It reports\n\n" + doctorFindings,

@@ -49,8 +49,8 @@ func (r *run) withoutLooking(m *member) {
 	m.left = true
 }
 
-// locksOut reports whether a step must not take the last way in. All such steps are judged together,
-// since each of two keys is needless alone.
+// locksOut reports whether a step must not take the last way in. All such steps are judged
+// together, since each of two keys is needless alone.
 func (r *run) locksOut(s *plan.Step) bool {
 	if !s.IsLastWayIn || r.LocksOut == nil {
 		return false
@@ -125,7 +125,8 @@ func (r *run) compare(m *member, now *plan.Step, ours bool) {
 	wasUnwell := wasInLoop || s.Decision.Reason.Code == "unhealthy"
 	ours = ours || wasUnwell && (d == nil || d.Verb != drift.Start) // any action, or time, can heal a service
 	ours = ours || s.IsUnit() && failing(s.Decision) && failing(d)
-	isSpared := d != nil && d.Verb == drift.Noop && d.Reason.Code == plan.ReasonDirectoryKept // a service may write at any time
+	// A service may write at any time.
+	isSpared := d != nil && d.Verb == drift.Noop && d.Reason.Code == plan.ReasonDirectoryKept
 	switch reason := now.Observation.Unobservable; {
 	case isSpared:
 		m.finish(drift.Skipped, d.Reason.Text)

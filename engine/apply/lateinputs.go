@@ -6,7 +6,7 @@ import (
 	"gyrum.ai/engine/plan"
 )
 
-// loadLateInputs gives each unit of the plan a further item if one of its implied inputs has
+// loadLateInputs adds a further item for each unit of the plan if one of its implied inputs has
 // changed after its turn. After a failure, that load only stays due. No group is running.
 func (r *run) loadLateInputs() {
 	if r.loads() == nil || len(r.failed) > 0 || r.interrupted || r.broken != nil {

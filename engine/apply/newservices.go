@@ -157,7 +157,9 @@ func (r *run) addRestart(service newService) *plan.Group {
 	defer r.mu.Unlock()
 
 	step := r.addItem(service.planned, service.index)
-	r.newServices[step.Resource.ID] = newService{planned: step, now: service.now, index: r.pass.index[step], isRestarted: true}
+	r.newServices[step.Resource.ID] = newService{
+		planned: step, now: service.now, index: r.pass.index[step], isRestarted: true,
+	}
 	return &plan.Group{Steps: []*plan.Step{step}}
 }
 

@@ -21,9 +21,12 @@ func TestPlansWarnOfDeclarationsWithoutEffect(t *testing.T) {
 		{"", `- {type: file, path: /usr/local/bin/a, content: "#!/bin/sh\n"}`, "", "file-mode: nobody can run"},
 		{"", `- {type: cron_job, name: a, schedule: "0 0 */45 * *", command: a}`, "", "cron-step: */45 matches only"},
 		{"", `- {type: cron_job, name: a, schedule: "@daily", command: "a $(date +%F)"}`, "", ""},
-		{"", `- {type: file, path: /etc/cron.d/a, content: "@daily root a\n* 22-9 * * * root a\n"}`, "", "job-blocked: in line 2, 22-9 matches no hour"},
-		{"", `- {type: file, path: /etc/cron.d/a, content: "@daily root a\r\n@daily root b\r\n"}`, "", "job-blocked: in line 1, cron takes the carriage"},
-		{"", `- {type: line, path: /etc/crontab, key: a, line: "@daily root a $(date +%F)"}`, "", "job-blocked: cron ends the command"},
+		{"", `- {type: file, path: /etc/cron.d/a, content: "@daily root a\n* 22-9 * * * root a\n"}`, "",
+			"job-blocked: in line 2, 22-9 matches no hour"},
+		{"", `- {type: file, path: /etc/cron.d/a, content: "@daily root a\r\n@daily root b\r\n"}`, "",
+			"job-blocked: in line 1, cron takes the carriage"},
+		{"", `- {type: line, path: /etc/crontab, key: a, line: "@daily root a $(date +%F)"}`, "",
+			"job-blocked: cron ends the command"},
 		{"", "# lint:allow job-ignored\n" + `- {type: file, path: /etc/cron.d/a, content: "0 0 30 2 * root a\n"}`, "", ""},
 		{"", `- {type: file, path: /etc/cron.d/a, content: "0 0 30 2 * root a\n"}`, "", "job-ignored: the month never"},
 		{"", `- {type: file, path: /etc/cron.d/a.dpkg-old, content: "x\n"}`, "", "effect-uncertain: cron skips"},
@@ -31,7 +34,8 @@ func TestPlansWarnOfDeclarationsWithoutEffect(t *testing.T) {
 		{"", `- {type: symlink, path: /etc/cron.d/a.cron, target: /srv/a}`, "", "skipped-file: cron skips"},
 		{"", `- {type: file, path: /a, content: "${host:name}"}`, "", "placeholder: ${host:name} stays literal"},
 		{"", `- {type: file, path: /a, content: "${host:localhost}"}`, "", "effect-uncertain: ${host:localhost} stays"},
-		{"", `- {type: file, path: /a, content: "#!/bin/sh\nvalue=ab n=1\necho ${value:n}"}`, "", "effect-uncertain: ${value:n}"},
+		{"", `- {type: file, path: /a, content: "#!/bin/sh\nvalue=ab n=1\necho ${value:n}"}`, "",
+			"effect-uncertain: ${value:n}"},
 		{"", `- {type: file, path: /a, content: "{{ title }}"}`, "", "effect-uncertain: gyrum does not fill in"},
 		{"", `- {type: file, path: /a, content: "${value:a}"}`, "", "placeholder: ${value:a} stays literal"},
 		{"", `- {type: file, path: /a, source: a}`, "", "placeholder: {{.values.port}} stays literal text in host-roles/r/files/a"},
@@ -72,7 +76,8 @@ func TestAHostLearnsWhichFilesMayBeSkipped(t *testing.T) {
 	p := fixture.Plan(t, fixture.NewCatalog(t, map[string]string{
 		"hosts/t.yaml": "name: t\nroles: [r]\n",
 		"host-roles/r.yaml": "role: r\nversion: 1\nresources:\n# lint:allow skipped-file\n" +
-			"- {type: file, path: /etc/nginx/conf.d/a, content: x}\n- {type: file, path: /etc/nginx/conf.d/b, content: x}\n",
+			"- {type: file, path: /etc/nginx/conf.d/a, content: x}\n" +
+			"- {type: file, path: /etc/nginx/conf.d/b, content: x}\n",
 	}))
 	for _, what := range []string{"the catalog", "its part", "the part of that"} {
 		if !p.AllowsSkipping(&p.Resources[0]) || p.AllowsSkipping(&p.Resources[1]) {

@@ -46,7 +46,8 @@ func TestPitfalls(t *testing.T) {
 		`type: file, path: /etc/systemd/system/a.service.d/env, source: dir/text` + db:                                                         "",
 		`type: file, path: /etc/systemd/network/wg.netdev, content: "PrivateKey=${secret:db}"` + db:                                            "",
 	} {
-		for settings, severity := range map[string]string{"strict: false": catalog.SeverityWarn, "id: a": catalog.SeverityError} {
+		severities := map[string]string{"strict: false": catalog.SeverityWarn, "id: a": catalog.SeverityError}
+		for settings, severity := range severities {
 			c := fixture.Open(t, fixture.NewCatalog(t, map[string]string{
 				"catalog.yaml": settings, "hosts/t.yaml": "name: t\nroles: [r]\n",
 				"host-roles/r.yaml":           "role: r\nversion: 1\nresources:\n  - {" + resource + "}\n",
@@ -93,7 +94,10 @@ func TestUncertainPitfalls(t *testing.T) {
 func TestAHostsPartOfAStrictCatalog(t *testing.T) {
 	dir := fixture.One(t, `  - {type: systemd_unit, name: a.service, state: started, restart_on: ["file:/etc/other/*"]}`)
 	fixture.Write(t, filepath.Join(dir, "host-roles/other.yaml"), "role: other\nversion: 1\nresources: [{type: file, path: /etc/other/a, content: a}]\n")
-	for settings, want := range map[string]string{"strict: true": "x-gyrum-strict: true\n", "strict: false": "x-gyrum-strict: false\n"} {
+	for settings, want := range map[string]string{
+		"strict: true":  "x-gyrum-strict: true\n",
+		"strict: false": "x-gyrum-strict: false\n",
+	} {
 		fixture.Write(t, filepath.Join(dir, "catalog.yaml"), settings)
 		whole := fixture.Plan(t, dir)
 		files, err := whole.Alone(time.Now(), nil)
@@ -105,7 +109,8 @@ func TestAHostsPartOfAStrictCatalog(t *testing.T) {
 			texts[name] = string(raw)
 		}
 		part := fixture.Plan(t, fixture.NewCatalog(t, texts))
-		if part.Strict() != (settings == "strict: true") || whole.Strict() != part.Strict() || part.Digest != whole.Digest || part.Pitfalls("systemd_unit:a.service") != nil {
+		if part.Strict() != (settings == "strict: true") || whole.Strict() != part.Strict() ||
+			part.Digest != whole.Digest || part.Pitfalls("systemd_unit:a.service") != nil {
 			t.Errorf("%s: %+v", settings, part)
 		}
 	}

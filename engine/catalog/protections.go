@@ -44,8 +44,8 @@ func (c *Catalog) readProtections(settings *document.Node) protections {
 	}
 }
 
-// MarkDerived is for a stored catalog that has no sign of that: an earlier commit, or a part that an
-// earlier version has sent over SSH. Call it before any host is read.
+// MarkDerived is for a stored catalog that has no sign of that: an earlier commit, or a part that
+// an earlier version has sent over SSH. Call it before any host is read.
 func (c *Catalog) MarkDerived() {
 	rec, _ := c.catalog() // Host reports the findings
 	rec.isDerived = true
@@ -56,7 +56,7 @@ func isOn(setting *document.Node) bool { return setting == nil || isTrue(setting
 
 // refusesPitfalls reports whether a pitfall is an error.
 func (p protections) refusesPitfalls() bool {
-	return isTrue(p.strict) || p.strict == nil && !p.isDerived
+	return isTrue(p.strict) || (p.strict == nil && !p.isDerived)
 }
 
 // Strict reports whether the catalog lacks strict: false. The result is the same on a host that got
@@ -74,7 +74,8 @@ func (c *Catalog) UndoOn() string {
 
 // addTo adds to a host's settings what the host cannot assume.
 func (p protections) addTo(settings *document.Node) {
-	if written := cmp.Or(p.strict, p.derivedStrict); written != nil {
+	written := cmp.Or(p.strict, p.derivedStrict)
+	if written != nil {
 		settings.Add("strict", boolNode(isTrue(written)))
 	}
 	if slices.Contains([]string{"never", "lockout", "outage"}, p.undoOn) {

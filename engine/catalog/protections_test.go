@@ -102,7 +102,8 @@ func TestADerivedCatalogStaysValid(t *testing.T) {
 func TestAPartOverSSHShowsThatItIsDerived(t *testing.T) {
 	files := map[string][]byte{}
 	fixture.Plan(t, fixture.One(t, "- {type: group, name: a}")).AddSSHSettings(files, time.Now())
-	if got := string(files["catalog.yaml"]); got != "x-gyrum-strict: true\n" {
+	got := string(files["catalog.yaml"])
+	if got != "x-gyrum-strict: true\n" {
 		t.Errorf("the settings are %q", got)
 	}
 }

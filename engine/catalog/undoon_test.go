@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// Hosts of a hub get the same files and digest with the default and with the values that include it.
+// Hosts of a hub get the same files and digest with the default and with the values
+// that include it.
 func TestTheDefaultPolicyForUndosIsNoPartOfAHostsCatalog(t *testing.T) {
 	without, _ := openWithSchedule(t, "", "").Host("t")
 	want, err := without.Alone(time.Now(), nil)

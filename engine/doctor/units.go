@@ -182,8 +182,8 @@ func RememberPorts(ctx context.Context, system fsys.FS, m Machine) error {
 	return state.Ports.Write(files.WritableOwn(system), m.StateDir, open)
 }
 
-// RevisePorts is RememberPorts for a process that may not see the sockets of others, such as a check.
-// A unit with hidden sockets keeps those of its recorded ports that are still open.
+// RevisePorts is RememberPorts for a process that may not see the sockets of others, such as a
+// check. A unit with hidden sockets keeps those of its recorded ports that are still open.
 func RevisePorts(ctx context.Context, system fsys.FS, m Machine) error {
 	open := map[string][]string{}
 	if _, err := state.Ports.Read(files.Own(system), m.StateDir, &open); err != nil {
@@ -192,7 +192,8 @@ func RevisePorts(ctx context.Context, system fsys.FS, m Machine) error {
 
 	possible := ports.OfUnits(ctx, m.Units, true)
 	for unit := range open {
-		open[unit] = slices.DeleteFunc(open[unit], func(port string) bool { return !slices.Contains(possible[unit], port) })
+		isGone := func(port string) bool { return !slices.Contains(possible[unit], port) }
+		open[unit] = slices.DeleteFunc(open[unit], isGone)
 	}
 	maps.Copy(open, ports.OfUnits(ctx, m.Units, false))
 	return state.Ports.Write(files.WritableOwn(system), m.StateDir, open)

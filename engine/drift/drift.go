@@ -62,7 +62,8 @@ type Item struct {
 	// ChangedInputs has the ids of the resource's declared and implied inputs that the plan changes,
 	// also if its action is due anyway. The journal keeps them beside the items.
 	ChangedInputs []string `json:"-"`
-	// Successors has the ids of the new units, projects and commands that may replace a service which
+	// Successors has the ids of the new units, projects and commands that may replace a
+	// service which
 	// this item stops.
 	Successors []string `json:"-"`
 	// Pass is the pass of the apply, counted from 1; zero in a check.
@@ -119,8 +120,8 @@ type Change struct {
 type Reason struct {
 	Code string `json:"code"`
 	Text string `json:"text"`
-	// Problem is set for a warning whose code has ClassProblem. Other warnings are notes. Only the plan
-	// sets it, so whoever finds something chooses no more than the code.
+	// Problem is set for a warning whose code has ClassProblem. Other warnings are notes. Only the
+	// plan sets it, so whoever finds something chooses no more than the code.
 	Problem bool `json:"problem,omitempty"`
 	// Predicted is set for a warning about what an action will leave, which is not a problem yet.
 	Predicted bool `json:"-"`

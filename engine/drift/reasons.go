@@ -17,14 +17,15 @@ type Word struct {
 	Class Class
 }
 
-// Class says what a reason code means for a host.
+// Class is what a reason code means for a host.
 type Class string
 
 // The classes of reason codes.
 const (
 	// ClassDifference explains an action or an error.
 	ClassDifference Class = "difference"
-	// ClassProblem states as a fact that a declaration is without effect, so the host is not in sync.
+	// ClassProblem states as a fact that a declaration is without effect, so the host is
+	// not in sync.
 	ClassProblem Class = "problem"
 	// ClassNote is a guess, or something that the catalog intends or does not speak of.
 	ClassNote Class = "note"

@@ -10,7 +10,7 @@ import (
 	"gyrum.ai/internal/crontab"
 )
 
-// handOverCrontab gives a user's table the user's present uid, if it has the former one. usermod
+// handOverCrontab sets a table's owner to its user's present uid, if it has the former one. usermod
 // does not, and cron ignores a table with another owner. It must keep ignoring one that never was
 // the user's.
 func (w *Writer) handOverCrontab(user string, former uint32) error {

@@ -45,7 +45,8 @@ type CommandSpec struct {
 	LikeHost bool `json:",omitempty"`
 	// WholeStdout puts all of the standard output into the Head of its record.
 	WholeStdout bool
-	// Key identifies a declared command on this machine, so that a later apply can find its process.
+	// Key identifies a declared command on this machine, so that a later apply can find
+	// its process.
 	Key string `json:"-"`
 	// Secrets are hidden in the record of the output. It may be nil.
 	Secrets *secret.Known `json:"-"`
@@ -150,7 +151,8 @@ type survivorFinder interface {
 	Survivor(key string) (pid int)
 }
 
-// refuseSecondRun returns an error if a command has outlived the apply that started it, and still runs.
+// refuseSecondRun returns an error if a command has outlived the apply that started it,
+// and still runs.
 func (w *Writer) refuseSecondRun(key string) error {
 	processes, ok := w.cfg.Commands.(survivorFinder)
 	if !ok {
@@ -160,8 +162,9 @@ func (w *Writer) refuseSecondRun(key string) error {
 	if pid == 0 {
 		return nil
 	}
-	return fault.New(fault.Failed, "it was not started, because it still runs from an interrupted apply, as process %d; "+
-		"wait for that, or end it with kill -- -%d, and apply again", pid, pid)
+	return fault.New(fault.Failed,
+		"it was not started, because it still runs from an interrupted apply, as process %d; "+
+			"wait for that, or end it with kill -- -%d, and apply again", pid, pid)
 }
 
 // flusher is the part of Commands that a machine with disks has.

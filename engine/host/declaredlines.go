@@ -41,13 +41,14 @@ func (r liveReader) DeclaresLine(file string, text []byte, number int) bool {
 	target := configFiles{r.Reader}.Resolve(file)
 	return slices.ContainsFunc(r.ordered, func(res *drift.Resource) bool {
 		p := declares.Path(res)
-		isOfFile := p == file || path.Base(p) == path.Base(target) && r.realPath(p) == target
+		isOfFile := p == file || (path.Base(p) == path.Base(target) && r.realPath(p) == target)
 		switch {
 		case !isOfFile || declares.Absent(res):
 			return false
 		case declares.Part(res):
 			return r.OwnLines(context.Background(), res, text)[number] != ""
 		}
-		return declares.Content(res) && !r.keepsContent(res) || res.Traits().Render == drift.RenderEnv
+		setsContent := declares.Content(res) && !r.keepsContent(res)
+		return setsContent || res.Traits().Render == drift.RenderEnv
 	})
 }

@@ -74,7 +74,8 @@ func givesGroups(res *drift.Resource) bool {
 	return res.Traits().OwnsA(drift.User) || res.Traits().Checks(drift.ConflictMembership)
 }
 
-// hiddenRule returns a warning if a resource declares a rule of pg_hba.conf that an earlier one hides.
+// hiddenRule returns a warning if a resource declares a rule of pg_hba.conf that an
+// earlier one hides.
 func hiddenRule(r *Reader, res *drift.Resource, willChange bool) []drift.Reason {
 	if res.Text("state") == absent {
 		return nil

@@ -21,7 +21,7 @@ func (r liveReader) LastMatched(id string) drift.Resource {
 // but a root without a running systemd may have an earlier URL to replace.
 func (w *Writer) recordURL(res *drift.Resource) error {
 	inImage := w.cfg.Offline != nil && w.cfg.Offline()
-	if res.Text("url") == "" || inImage && !urls.HasChanged(liveReader{w.r}, res) {
+	if res.Text("url") == "" || (inImage && !urls.HasChanged(liveReader{w.r}, res)) {
 		return nil
 	}
 	return urls.Record(liveWriter{liveReader{w.r}, w}, res)

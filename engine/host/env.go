@@ -119,7 +119,8 @@ func (r *Reader) envFile(ctx context.Context, res *drift.Resource) (envFileReply
 		return envFileReply{}, err
 	}
 	reply := envFileReply{Unresolved: unresolved(declared)}
-	if reply.statReply, err = r.describe(p, s); err != nil {
+	reply.statReply, err = r.describe(p, s)
+	if err != nil {
 		return reply, err
 	}
 	if s.Kind != fsys.KindFile {

@@ -55,7 +55,10 @@ func (r *Reader) managedPart(ctx context.Context, res *drift.Resource) (format.E
 		}
 		return re
 	}
-	rule := lines.Rule{Match: compile(d.Match), After: compile(d.After), Before: compile(d.Before), Place: r.sshd.PlaceOf(res)}
+	rule := lines.Rule{
+		Match: compile(d.Match), After: compile(d.After), Before: compile(d.Before),
+		Place: r.sshd.PlaceOf(res),
+	}
 	switch {
 	case err != nil:
 		return nil, misusef("%s: %w", res.ID, err)
@@ -63,7 +66,10 @@ func (r *Reader) managedPart(ctx context.Context, res *drift.Resource) (format.E
 		if d.Block, err = r.expandLines(ctx, res, d.Block, true, nil); err != nil {
 			return nil, err
 		}
-		block := lines.Block{Name: d.Key, Comment: cmp.Or(d.Comment, "#"), Text: d.Block, After: rule.After, Before: rule.Before, Place: rule.Place}
+		block := lines.Block{
+			Name: d.Key, Comment: cmp.Or(d.Comment, "#"), Text: d.Block,
+			After: rule.After, Before: rule.Before, Place: rule.Place,
+		}
 		entry := format.Lines{Part: lines.AfterBOM{Part: block}, After: rule.After, Before: rule.Before}
 		if d.State != absent {
 			entry.Damage = block.Damage

@@ -60,6 +60,7 @@ func (r aptHost) changingBefore(ctx context.Context, name, prefix string) string
 		if err != nil || planned.Kind == fsys.KindDirectory {
 			continue // the resource reports an error itself
 		}
+
 		now, err := r.readSettings(p)
 		if planned.Kind == fsys.KindSymlink {
 			s, _ := r.tree.Stat(p) // without a result, there is no link

@@ -73,7 +73,8 @@ type keyReply struct {
 	Shared string `json:"shared,omitempty"`
 	// Unverified reports whether sshd's AuthorizedKeysCommand may still supply an absent key.
 	Unverified bool `json:"unverified,omitempty"`
-	// Accepted is why a running sshd with other options still accepts an absent key, or may, else "".
+	// Accepted is why a running sshd with other options still accepts an absent key, or
+	// may, else "".
 	Accepted string `json:"accepted,omitempty"`
 	// Code is the reason code for Ignored or Accepted.
 	Code string `json:"code,omitempty"`

@@ -79,7 +79,8 @@ func TestTheRemovalOfAnArchiveSparesOtherFiles(t *testing.T) {
 	s.fs.AddFile("/opt/app/.gyrum-download", "digest for 0:0 serial=1\n", 0o644)
 	s.fs.AddFile("/opt/app/data", "rows", 0o644)
 
-	if got := s.do("download_remove", `{"path":"/opt/app"}`); !strings.Contains(got, `"busy"`) {
+	got := s.do("download_remove", `{"path":"/opt/app"}`)
+	if !strings.Contains(got, `"busy"`) {
 		t.Errorf("got %s", got)
 	}
 }

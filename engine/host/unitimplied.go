@@ -34,7 +34,7 @@ func (r *Reader) addImplied(ctx context.Context, unit *drift.Resource, s *UnitSt
 	}
 }
 
-// lacks gives a unit a freshness because of some more inputs.
+// lacks sets a unit's freshness because of some more inputs.
 func (s *UnitState) lacks(freshness string, inputs []string) {
 	if s.Freshness != freshness {
 		s.Freshness = freshness
@@ -44,7 +44,7 @@ func (s *UnitState) lacks(freshness string, inputs []string) {
 	s.StaleInputs = append(s.StaleInputs, inputs...)
 }
 
-// beginLoad tells package readers about a job that has a unit read its files. It returns what to
+// beginLoad notifies package readers of a job that has a unit read its files. It returns what to
 // call if the job succeeds.
 func (w *Writer) beginLoad(ctx context.Context, unit *drift.Resource, job *UnitJob) (succeeded func()) {
 	w.mu.Lock()

@@ -105,8 +105,8 @@ type Options struct {
 	// LastLogins gets the removals of a plan, and returns the ids of those that an administrator
 	// may need if none is left without them. It may be nil.
 	LastLogins func(going []drift.Resource) map[string]bool
-	// LastWayIn gets the resources with actions, and returns the ids of those that take keys or sudo
-	// rules without which provably no administrator can log in. It may be nil.
+	// LastWayIn gets the resources with actions, and returns the ids of those that take keys or
+	// sudo rules without which provably no administrator can log in. It may be nil.
 	LastWayIn func(acting []drift.Resource) []string
 	// Unremovable returns why the host would now refuse a forced removal by a resource, or "". It
 	// may be nil.

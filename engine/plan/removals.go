@@ -96,14 +96,16 @@ func (o *Options) awaitLoaders(stop *Step, steps []*Step) []*Step {
 	for _, s := range steps {
 		isKnown := o.FirewallUsers[s.Resource.ID]
 		isOfRole := slices.Contains(stop.Resource.Roles(), s.Resource.Role)
-		if !s.Acts() || s.Decision.Verb != drift.Run || !isKnown && !isOfRole {
+		if !s.Acts() || s.Decision.Verb != drift.Run || (!isKnown && !isOfRole) {
 			continue
 		}
+
 		possible = append(possible, s)
 		if isKnown {
 			loaders = possible
 		}
 	}
+
 	if loaders == nil {
 		loaders = possible
 	}

@@ -23,7 +23,8 @@ func (o *Options) settleRetired(steps []*Step) {
 		at := slices.IndexFunc(steps, func(other *Step) bool { return other.hasRemovedServerOf(s) })
 		if at >= 0 && !s.footprint.present {
 			text := "it cannot be observed, because " + steps[at].Resource.ID + " is absent; delete it from the catalog, or install the server to drop it"
-			s.Decision = &drift.Decision{Verb: drift.Noop, Severity: drift.SeverityWarn, Reason: drift.Reason{Code: "server-removed", Text: text}}
+			reason := drift.Reason{Code: "server-removed", Text: text}
+			s.Decision = &drift.Decision{Verb: drift.Noop, Severity: drift.SeverityWarn, Reason: reason}
 			s.blocked = ""
 		}
 	}

@@ -109,7 +109,8 @@ func (s *server) serve(ctx context.Context, q request) (Output, error) {
 		}
 	}
 	out := runWith(ctx, bytes.NewReader(q.Input), s.machine.enter(append([]string{"systemd-run", "--quiet", "--pipe", "--wait", "--collect",
-		"--unit=gyrum-rehearsal-" + rand.Text(), "--service-type=exec", "--setenv=HOME=/root", "--setenv=" + problem.Pass,
+		"--unit=gyrum-rehearsal-" + rand.Text(), "--service-type=exec",
+		"--setenv=HOME=/root", "--setenv=" + problem.Pass,
 		"--property=EnvironmentFile=-" + EnvironmentFile, "--"}, literally(q.Argv)...)))
 	return Output{out.exit, []byte(out.out), out.err}, nil
 }

@@ -7,8 +7,8 @@ import (
 	"gyrum.ai/internal/problem"
 )
 
-// WithProblemsInCode returns the status as people see it, in which a problem gives the last check the
-// exit code of drift. The stored code lacks that, because no decision may depend on a problem.
+// WithProblemsInCode returns the status as people see it, in which a problem gives the last check
+// the exit code of drift. The stored code lacks that, because no decision may depend on a problem.
 func (s *Status) WithProblemsInCode() *Status {
 	problems := s.Problems(func(name string) string { return name })
 	if s.Check.ExitCode != drift.ExitOK || len(problems) == 0 {

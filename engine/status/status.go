@@ -134,8 +134,8 @@ func read(system fsys.ReadFS, stateDir string) (*file, error) {
 	return f, err
 }
 
-// Redeclared returns the ids of the resources whose present declaration was not the last one in sync.
-// It returns none if that is unknown.
+// Redeclared returns the ids of the resources whose present declaration was not the last one in
+// sync. It returns none if that is unknown.
 func Redeclared(system fsys.ReadFS, stateDir string, resources []drift.Resource) (ids []string) {
 	f, err := read(system, stateDir)
 	if err != nil || f.InSync == nil {

@@ -33,7 +33,8 @@ var (
 	sudoInclude = lazy.Regexp(`(?m)^\s*[@#]include(?:dir)?\s+(\S+)`)
 	// sudoExemption matches the settings by which sudo may ask for no password, or for another one.
 	sudoExemption = lazy.Regexp(`(?m)^\s*Defaults.*(authenticate|exempt_group|runaspw|targetpw)`)
-	// unresolvedUser matches an entry of a list of users that is no plain name of a user or a group.
+	// unresolvedUser matches an entry of a list of users that is no plain name of a
+	// user or a group.
 	unresolvedUser = lazy.Regexp(`^(ALL$|[#+!]|%[#:])`)
 )
 
@@ -57,7 +58,8 @@ func (l losses) readDoors() doors {
 	return d
 }
 
-// hasOtherAccounts reports whether accounts, groups or sudo rules may come from a directory service.
+// hasOtherAccounts reports whether accounts, groups or sudo rules may come from a
+// directory service.
 func (l *logins) hasOtherAccounts() bool {
 	conf, err := l.on.read("/etc/nsswitch.conf")
 	isOther := func(source string) bool { return !slices.Contains([]string{"files", "compat", "systemd"}, source) }
@@ -122,8 +124,8 @@ func (d doors) mayHavePassword(u passwd.User) bool {
 
 // mayAdmit reports whether sshd may open a shell for a user.
 func (d doors) mayAdmit(u passwd.User) bool {
-	lacksShell := !hasShell(u) || u.Shell != "" && !d.on.mayExist(u.Shell)
-	if d.losesAccount(u) || lacksShell || d.hasExpired(u.Name) || u.UID != 0 && d.on.mayExist("/etc/nologin") {
+	lacksShell := !hasShell(u) || (u.Shell != "" && !d.on.mayExist(u.Shell))
+	if d.losesAccount(u) || lacksShell || d.hasExpired(u.Name) || (u.UID != 0 && d.on.mayExist("/etc/nologin")) {
 		return false
 	}
 
@@ -225,7 +227,9 @@ func (d doors) mayTrust(u passwd.User, file string, config *sshdconfig.Config) b
 			reader.GIDs = append(reader.GIDs, g.GID)
 		}
 	}
-	if obstacle, err := access.Find(d.on.system, reader, file, access.Read); err == nil && obstacle != nil {
+
+	obstacle, err := access.Find(d.on.system, reader, file, access.Read)
+	if err == nil && obstacle != nil {
 		return false
 	}
 
@@ -247,8 +251,8 @@ func (d doors) mayTrust(u passwd.User, file string, config *sshdconfig.Config) b
 	return false
 }
 
-// isOpenToOthers reports whether StrictModes is known to reject a path. Debian's sshd accepts that a
-// group can write if the user is its only member.
+// isOpenToOthers reports whether StrictModes is known to reject a path. Debian's sshd accepts that
+// a group can write if the user is its only member.
 func (d doors) isOpenToOthers(u passwd.User, p string) bool {
 	is, _, err := d.on.tree().Follow(p)
 	switch {

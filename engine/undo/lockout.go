@@ -39,8 +39,8 @@ func (a Administrators) AreLockedOut(acting []drift.Resource) bool {
 	return after.isProvablyClosed()
 }
 
-// LastWayIn returns the ids of those acting resources that take SSH keys or sudo rules without which
-// provably no administrator can log in, although one can now.
+// LastWayIn returns the ids of those acting resources that take SSH keys or sudo rules without
+// which provably no administrator can log in, although one can now.
 func (a Administrators) LastWayIn(acting []drift.Resource) (ids []string) {
 	now := a.read()
 	after := now.newLosses()
@@ -70,8 +70,8 @@ func (l losses) hasWayIn() bool {
 	})
 }
 
-// addActions counts what the actions of some resources take away as gone. It returns those that take
-// SSH keys or sudo rules.
+// addActions counts what the actions of some resources take away as gone. It returns those that
+// take SSH keys or sudo rules.
 func (l *losses) addActions(acting []drift.Resource) (revoking []*drift.Resource) {
 	l.blobs = map[string]bool{}
 	for i := range acting {

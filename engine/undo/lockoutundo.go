@@ -19,8 +19,8 @@ import (
 // This file has what sets the undo of a lock-out by a local apply apart from other undos.
 
 // OmitRevokedKeys hides from an undo that a run has changed the content of a file whose old content
-// would let a key in again. The owner and the mode of such a file still return. It returns the ids of
-// the resources that have revoked the keys.
+// would let a key in again. The owner and the mode of such a file still return. It returns the ids
+// of the resources that have revoked the keys.
 func (a Applied) OmitRevokedKeys(log *journal.Log) (omitted []string) {
 	f := a.facts()
 	revoking := a.revokingFiles(f, log)

@@ -59,7 +59,8 @@ func isKnownReader(unit string, paths map[string]bool) bool {
 	return false
 }
 
-// tookRestarts reports whether a unit's declaration let gyrum restart it for a file that it did not list.
+// tookRestarts reports whether a unit's declaration let gyrum restart it for a file that it
+// did not list.
 func (t *thing) tookRestarts() bool {
 	unit := t.resource()
 	return unit.Text("state") == "started" && unit.Field("restart_on") == nil && unit.Field("reload_on") == nil

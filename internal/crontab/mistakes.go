@@ -105,18 +105,22 @@ func (l Line) Mistakes() (all []Mistake) {
 		if s.high == 7 && s.to == 0 { // Sunday has both numbers
 			ranges = fmt.Sprintf("%d-7", s.from)
 		}
-		all = append(all, Mistake{fmt.Sprintf("%s matches no %s, because ranges do not wrap around", s.text, s.name), "write " + ranges, true})
+		text := fmt.Sprintf("%s matches no %s, because ranges do not wrap around", s.text, s.name)
+		all = append(all, Mistake{text, "write " + ranges, true})
 	}
 	if l.lacksDate() {
-		all = append(all, Mistake{"the month never has that day", "correct the date, or turn the job into a comment", false})
+		all = append(all, Mistake{"the month never has that day",
+			"correct the date, or turn the job into a comment", false})
 	}
 	command, hasInput := l.ShellCommand()
 	switch end := endOf(command); {
 	case end == inComment:
 	case hasInput && (end == unfinished || l.isCutByAccident(command)):
-		all = append(all, Mistake{"cron ends the command at its first %, and passes the rest as standard input", `write \% for each %`, end == unfinished})
+		all = append(all, Mistake{"cron ends the command at its first %, and passes the rest as standard input",
+			`write \% for each %`, end == unfinished})
 	case strings.HasSuffix(command, "\r"):
-		all = append(all, Mistake{"cron takes the carriage return at the end of the line for a part of the command", "use LF line endings, not CRLF", true})
+		all = append(all, Mistake{"cron takes the carriage return at the end of the line for a part of the command",
+			"use LF line endings, not CRLF", true})
 	}
 	return all
 }

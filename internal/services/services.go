@@ -55,10 +55,11 @@ type Service struct {
 	// Load is what makes the unit use a changed file. RestartPaths are the exceptions for which a reload may not be enough.
 	Load         Load
 	RestartPaths []string
-	// IsVital is set if a restart can lose data or connectivity, so that only the catalog may ask for one.
+	// IsVital is set if a restart can lose data or connectivity, so that only the catalog may
+	// ask for one.
 	IsVital bool
-	// Loader is a script that puts a change into effect although no unit reads the file. It gets the
-	// path, or for Sysctl the changed keys.
+	// Loader is a script that puts a change into effect although no unit reads the file. It gets
+	// the path, or for Sysctl the changed keys.
 	Loader string
 	// LoadCommands matches the commands that load the files without the unit. It may be nil.
 	LoadCommands func() *regexp.Regexp
@@ -106,8 +107,9 @@ type Service struct {
 	AsUnitUser bool
 	// StartSettings is a command that prints the settings which a reload does not apply, each as the first word of a line.
 	StartSettings string
-	// SkippedByReload is a script that asks the running program whether a reload would skip $file, which may be $removed. If so, it
-	// prints a line that names the kind of file, and perhaps a second one with what to do before a restart.
+	// SkippedByReload is a script that asks the running program whether a reload would skip $file,
+	// which may be $removed. If so, it prints a line that names the kind of file, and perhaps a
+	// second one with what to do before a restart.
 	SkippedByReload string
 
 	// Stamp is a file that the program writes whenever it loads its configuration. Worker is the name of the processes that it replaces

@@ -89,7 +89,8 @@ func systemRows() []Service {
 		Includes:  []string{"include"},
 	}, {
 		Name: "netfilter-persistent", Package: "netfilter-persistent", Program: "/usr/sbin/netfilter-persistent",
-		Unit: "netfilter-persistent.service", Aliases: []string{"iptables.service", "ip6tables.service"}, Load: Restart, IsVital: true,
+		Unit: "netfilter-persistent.service", Aliases: []string{"iptables.service", "ip6tables.service"},
+		Load: Restart, IsVital: true,
 		Paths: []string{"/etc/iptables/rules.v[46]"},
 		Main:  []string{"/etc/iptables/rules.v[46]"},
 		Test: "{ test ! -e /etc/iptables/rules.v4 || iptables-restore --test /etc/iptables/rules.v4; } && " +

@@ -35,7 +35,8 @@ func (v Verdict) Why() string {
 type Change struct {
 	// Resources are those that the change has brought into sync. What was wrong with them before is no excuse.
 	Resources []string
-	// Started are the resources that the change has started, restarted or reloaded, with or without success.
+	// Started are the resources that the change has started, restarted or reloaded, with or
+	// without success.
 	Started []string
 	// Partial is set if the change left out resources.
 	Partial bool
@@ -99,7 +100,8 @@ func (c Change) unitFindings(before, now Snapshot) (found []Finding) {
 		isDeclared := strings.HasSuffix(is.Resource, ":"+name)
 		if isDeclared && !c.Undo && slices.Contains(c.Started, is.Resource) && hasLostProcesses(was, is) {
 			found = append(found, Finding{Kind: Down, Subject: name,
-				Text: name + " is active, but its processes have ended; if it needs none any more, stop it before the apply"})
+				Text: name + " is active, but its processes have ended; " +
+					"if it needs none any more, stop it before the apply"})
 		}
 		n := is.Restarts - was.Restarts - was.Forgiven
 		if n < 0 || c.Reboot && c.Settling { // systemd has reset the counter

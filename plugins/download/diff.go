@@ -76,7 +76,8 @@ func removeUnpacked(p place.Place, state read.Download) *guest.Decision {
 	d := &guest.Decision{Verb: "remove", Params: guest.Record("kind", place.Directory), Changes: []guest.Change{{What: "remove", To: "unpacked archive"}},
 		Reason: guest.Reason{Code: "present", Text: "exists, declared absent"}, Blocked: state.Refused()}
 	if extra := state.Extra(); len(extra) > 0 && d.Blocked == "" {
-		d.Reason = guest.Reason{Code: "not-empty", Text: "declared absent, but it also has " + strings.Join(extra, ", ")}
+		d.Reason = guest.Reason{Code: "not-empty",
+			Text: "declared absent, but it also has " + strings.Join(extra, ", ")}
 		d.Blocked = "it has files that are not from its archive (" + strings.Join(extra, ", ") + "); move them away, " +
 			"or delete them too with {type: directory, path: " + p.Path() + ", state: absent, force: true} " +
 			"in place of the download"

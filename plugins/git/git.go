@@ -179,8 +179,9 @@ func missing(c read.Checkout) *guest.Decision {
 	if len(c.Missing()) == 0 {
 		return nil
 	}
-	return warning.Decision("checkout-missing", "a submodule is empty, or a file is only its Git LFS pointer: "+guest.Words(c.Missing())+
-		"; declare each submodule as a git resource, run git lfs pull there, or list those paths in unmanaged")
+	return warning.Decision("checkout-missing",
+		"a submodule is empty, or a file is only its Git LFS pointer: "+guest.Words(c.Missing())+
+			"; declare each submodule as a git resource, run git lfs pull there, or list those paths in unmanaged")
 }
 
 func incomplete(c read.Checkout) string {

@@ -208,15 +208,18 @@ func (m module) kernelSteps() []guest.Value {
 func (m module) remainder() *guest.Decision {
 	switch {
 	case m.state.Has("container"):
-		return warning("kernel-shared", "a container shares its kernel, so only the files for the next boot are managed")
+		return warning("kernel-shared",
+			"a container shares its kernel, so only the files for the next boot are managed")
 	case !m.now && m.state.Has("load") && m.blocked:
 		return guest.ErrorDecision("kernel-differs", m.stillUsed())
 	case !m.now && m.state.Has("load"):
 		return warning("kernel-outdated", m.stillUsed()+", and declare blocked: true if it is loaded again")
 	case !m.atBoot && !m.now && !m.blocked && m.state.Has("other_list"):
-		return warning("overridden", m.state.Get("other_list")+" loads it at boot; remove its line there, or declare blocked: true")
+		return warning("overridden",
+			m.state.Get("other_list")+" loads it at boot; remove its line there, or declare blocked: true")
 	case m.blocked && m.config.Get("install "+m.name) != "/bin/false" && !m.isBlockedByOthers():
-		return warning("overridden", "another install line for it takes precedence; remove the one that modprobe --showconfig prints first")
+		return warning("overridden",
+			"another install line for it takes precedence; remove the one that modprobe --showconfig prints first")
 	}
 	return m.optionWarning()
 }

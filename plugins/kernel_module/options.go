@@ -84,8 +84,9 @@ func (m module) optionWarning() *guest.Decision {
 		atBoot := m.valueAtBoot(parameter)
 		switch {
 		case !sameValue(atBoot, value):
-			return warning("overridden", "another file in /etc/modprobe.d or the kernel command line sets "+parameter+" to "+atBoot+
-				"; remove that option there, or declare its value")
+			return warning("overridden",
+				"another file in /etc/modprobe.d or the kernel command line sets "+parameter+" to "+atBoot+
+					"; remove that option there, or declare its value")
 		case running != "" && !sameValue(running, value):
 			return warning("kernel-outdated", "it is loaded with "+parameter+"="+running+remedy+
 				"; if the value stays, run update-initramfs -u first, or declare that value")

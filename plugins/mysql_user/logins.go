@@ -104,14 +104,15 @@ type server struct {
 // overriddenBy returns the problem that keeps clients from an account.
 func overriddenBy(text string) guest.Reason { return guest.Reason{Code: "overridden", Text: text} }
 
-// obstacle returns why clients that the declaration admits do not get the account. The text is empty
-// if they do.
+// obstacle returns why clients that the declaration admits do not get the account. The text is
+// empty if they do.
 func (s server) obstacle(declared guest.Value, own login, rivals []login) guest.Reason {
 	if why := s.neverMatches(own.host); why != "" {
 		return overriddenBy("no client can match the account, because " + why)
 	}
 	if declared.Get("socket").True() && !socketClient.matches(own.host) {
-		return overriddenBy("nobody can log in, because socket: true works only through the socket; write host: localhost")
+		return overriddenBy("nobody can log in, because socket: true works only through the socket; " +
+			"write host: localhost")
 	}
 	if !declaresLogin(declared) && len(own.methods) == 0 {
 		return guest.Reason{} // it is not meant for logins

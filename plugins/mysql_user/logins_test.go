@@ -77,7 +77,8 @@ func TestWhyClientsDoNotGetAnAccount(t *testing.T) {
 	} {
 		own := declared(c.host, "1")
 		own.methods = []string{passwordMethod}
-		got := server{resolvesNames: !c.noNames}.obstacle(guest.Object().With("socket", guest.Bool(c.socket)), own, []login{c.rival}).Text
+		got := server{resolvesNames: !c.noNames}.
+			obstacle(guest.Object().With("socket", guest.Bool(c.socket)), own, []login{c.rival}).Text
 		if !strings.Contains(got, c.want) || c.want == "" && got != "" {
 			t.Errorf("%+v: got %q", c, got)
 		}

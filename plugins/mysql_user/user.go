@@ -134,9 +134,11 @@ func doubt(in guest.Input, obstacle guest.Reason) *guest.Decision {
 		switch {
 		case item == aLock && in.Declared.Has("locked"):
 		case item == aLock && declaresLogin(in.Declared):
-			obstacle = overriddenBy("the account has a lock, so nobody can log in; declare locked: false, or locked: true if that is intended")
+			obstacle = overriddenBy("the account has a lock, so nobody can log in; " +
+				"declare locked: false, or locked: true if that is intended")
 		case item == "an expired password" && in.Declared.Has("password"):
-			obstacle = overriddenBy("the account has an expired password; set it again with ALTER USER, and add PASSWORD EXPIRE NEVER")
+			obstacle = overriddenBy("the account has an expired password; " +
+				"set it again with ALTER USER, and add PASSWORD EXPIRE NEVER")
 		case in.Declared.Has("grants"):
 			further = guest.Join(further, ", ", item)
 		}

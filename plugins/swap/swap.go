@@ -120,7 +120,8 @@ func (a area) inContainer(bootSteps []guest.Value) *guest.Decision {
 	if len(bootSteps) > 0 {
 		return a.decide("write", "boot-differs", "its entry in /etc/fstab is not as declared", bootSteps)
 	}
-	reason := guest.Reason{Code: "kernel-shared", Text: "a container shares its kernel, so only the entry in /etc/fstab is managed"}
+	reason := guest.Reason{Code: "kernel-shared",
+		Text: "a container shares its kernel, so only the entry in /etc/fstab is managed"}
 	return &guest.Decision{Verb: "noop", Severity: guest.SeverityWarn, Reason: reason}
 }
 

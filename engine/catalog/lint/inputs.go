@@ -29,7 +29,8 @@ func named(inputs []string, id string) bool {
 // reloadsFor reports whether a unit is reloaded for a file without listing it.
 func (d *declared) reloadsFor(file *declared) bool {
 	reloads := func(s services.Service) bool { return s.RunsIn(d.Name) && s.LeastLoadOf(file.Path) == services.Reload }
-	return d.traits.OwnsA(drift.Unit) && d.State == "started" && slices.ContainsFunc(services.Readers(file.Path), reloads)
+	isStartedUnit := d.traits.OwnsA(drift.Unit) && d.State == "started"
+	return isStartedUnit && slices.ContainsFunc(services.Readers(file.Path), reloads)
 }
 
 // unlisted reports files that lie beside the inputs of a unit and that neither a unit nor a command reads. Most such files were

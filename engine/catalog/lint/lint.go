@@ -105,13 +105,15 @@ func Rules() []catalog.Rule {
 				"host."},
 		catalog.Rule{ID: RuleInputs, Title: "files beside a unit's inputs are inputs too",
 			Doc: "A unit's inputs are the resources in its restart_on and reload_on. This file is in the same directory as an input, so the " +
-				"service probably reads it too. A unit with such a list is restarted only for what it lists, and is not known to " +
-				"reload this file. Add the file to one of the two lists, or list a pattern such as file:/etc/nginx/**, which covers a " +
+				"service probably reads it too. A unit with such a list is restarted only for what it lists, " +
+				"and is not known to reload this file. Add the file to one of the two lists, " +
+				"or list a pattern such as file:/etc/nginx/**, which covers a " +
 				"whole directory, including future files."},
 		catalog.Rule{ID: RulePattern, Title: "patterns match something",
 			Doc: "A pattern in restart_on, reload_on or run_on must match a resource on at least one host. A pattern with a typo, such " +
-				"as file:/etc/ngnix/**, triggers nothing, so correct or delete it. validate, check and apply refuse it too, " +
-				"unless catalog.yaml has strict: false. lint also reports an entry under ignore in catalog.yaml that matches no resource, if a " +
+				"as file:/etc/ngnix/**, triggers nothing, so correct or delete it. " +
+				"validate, check and apply refuse it too, unless catalog.yaml has strict: false. " +
+				"lint also reports an entry under ignore in catalog.yaml that matches no resource, if a " +
 				"resource has a similar name."},
 		catalog.Rule{ID: RuleFilled, Title: "no unexpanded placeholders",
 			Doc: "The text has a placeholder that gyrum would not replace, so it would reach the host literally. In place of Ansible's {{ " +
@@ -120,7 +122,8 @@ func Rules() []catalog.Rule {
 				"instead. {{.values.name}} works only in a template. In a unit file, write ${value:name|systemd} if the value has " +
 				"characters that systemd would interpret, such as %. In the field validate, write the file's path instead of %s, because " +
 				"the command sees the new file at that path. ${secret:db} needs the field secrets in its resource, as in secrets: {db: " +
-				"{secret_ref: \"age:secrets/db.age\"}}. Without that field, validate, check and apply refuse the role too, unless " +
+				"{secret_ref: \"age:secrets/db.age\"}}. Without that field, " +
+				"validate, check and apply refuse the role too, unless " +
 				"catalog.yaml has strict: false. The same holds for a misspelled reference to the host in a value. " +
 				"Plans and checks warn of the other placeholders. The comment # lint:allow placeholder " +
 				"directly above a resource permits a literal {{ name }} in it and, in a role without values, any placeholder of a value in it or its source."},
@@ -135,7 +138,8 @@ func Rules() []catalog.Rule {
 			Doc: "Every user can read the settings of a unit, such as Environment= and ExecStart=, with systemctl show, whatever the mode of " +
 				"its file. systemd also expands each % in them. Put the secret into a resource of the type env, which writes an environment " +
 				"file, and name that file in EnvironmentFile=. validate, check and apply refuse the role too, unless " +
-				"catalog.yaml has strict: false. If the whole content of the unit file is one secret, they only warn. The comment " +
+				"catalog.yaml has strict: false. If the whole content of the unit file is one secret, " +
+				"they only warn. The comment " +
 				"# lint:allow secret-in-unit directly above the resource allows it."},
 		catalog.Rule{ID: ruleUnconfigured, Title: "a package comes with the role that configures it",
 			Doc: "gyrum adopt repeats the packages of all roles in the role packages or packages-HOST. A host that " +

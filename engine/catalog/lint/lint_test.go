@@ -566,12 +566,15 @@ func TestFilesBesideInputs(t *testing.T) {
 		`restart_on: ["file:/etc/default/nginx"]`:                         nil,
 		`restart_on: ["file:/etc/app/a"], reload_on: ["file:/etc/app/*"]`: nil,
 		`restart_on: ["file:/etc/app/a"]}
-  - {type: systemd_unit, name: other.service, state: started, reload_on: ["file:/etc/app/a"]`: {"host-roles/r.yaml:6:5 unlisted-input"}, // once
+  - {type: systemd_unit, name: other.service, state: started, reload_on: ["file:/etc/app/a"]`: {
+			"host-roles/r.yaml:6:5 unlisted-input", // once
+		},
 		`restart_on: ["file:/etc/app/a"]}
   - {type: command, id: command:b, run: b, run_on: ["file:/etc/app/b"]`: nil,
 	} {
 		dir := tree(t, t.TempDir(), map[string]string{"hosts/t.yaml": "name: t\nroles: [r]\n", "host-roles/r.yaml": "role: r\nversion: 1\nresources:\n" +
-			"  - {type: package, name: nginx}\n  - {type: file, path: /etc/app/a, content: a}\n  - {type: file, path: /etc/app/b, content: b}\n" +
+			"  - {type: package, name: nginx}\n  - {type: file, path: /etc/app/a, content: a}\n" +
+			"  - {type: file, path: /etc/app/b, content: b}\n" +
 			"  - {type: file, path: /etc/default/nginx, content: c}\n  - {type: file, path: /etc/default/other, content: d}\n" + fmt.Sprintf(unit, inputs)})
 		if got := judge(t, dir, ""); !slices.Equal(got, want) {
 			t.Errorf("%s: %q, want %q", inputs, got, want)

@@ -9,7 +9,8 @@ import (
 const nsswitch = "#passwd: nis\n passwd :files [ NOTFOUND = continue ]ldap # sss\ngroup: files\n"
 
 func TestSourcesIn(t *testing.T) {
-	if got := SourcesIn(nsswitch, "passwd"); !slices.Equal(got, []string{"files", "ldap"}) {
+	got := SourcesIn(nsswitch, "passwd")
+	if !slices.Equal(got, []string{"files", "ldap"}) {
 		t.Errorf("got %q", got)
 	}
 }

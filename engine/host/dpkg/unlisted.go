@@ -85,7 +85,7 @@ func updatedSince(file string) (mayHave, has bool) {
 
 	isUntouched := func(release string) bool {
 		info, err := dir.Lstat(path.Base(release))
-		return err != nil || info.Kind == fsys.KindFile && info.CTime <= since
+		return err != nil || (info.Kind == fsys.KindFile && info.CTime <= since)
 	}
 	releases, _ := filepath.Glob(listsDir + "/*Release") // the pattern is valid
 	isOnlyLocked := partial.MTime <= since               // as by apt-get clean

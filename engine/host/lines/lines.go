@@ -23,8 +23,8 @@ type Rule struct {
 	// After and Before match the line next to which a new line is inserted. At most one of them is set. Without one,
 	// a new line is appended to the text.
 	After, Before *regexp.Regexp
-	// Place may be nil. Without an anchor, it returns the offset of a new line: the start of a line,
-	// or the end of the text.
+	// Place may be nil. Without an anchor, it returns the offset of a new line: the start of a
+	// line, or the end of the text.
 	Place func(text []byte) int
 }
 

@@ -25,7 +25,8 @@ func notePID(key string) func(pid int) {
 	}
 }
 
-// Survivor returns the process of a command with this host.CommandSpec.Key that still runs, or zero.
+// Survivor returns the process of a command with this host.CommandSpec.Key that still
+// runs, or zero.
 func (Commands) Survivor(key string) (pid int) {
 	record, _ := os.ReadFile(pidFile(key)) // there is usually none
 	var start string

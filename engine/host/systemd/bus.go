@@ -53,7 +53,8 @@ type Bus struct {
 	reached, away atomic.Bool
 	// restarting is held during restartTimers.
 	restarting sync.Mutex
-	// beforeTimers is when the timers of its last call got their files. The manager reports only a later load.
+	// beforeTimers is when the timers of its last call got their files. The manager reports only
+	// a later load.
 	beforeTimers atomic.Int64
 }
 

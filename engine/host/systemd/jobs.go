@@ -140,7 +140,8 @@ func (w *Writer) forgetFailure(ctx context.Context, j *job) {
 	tried := min(p.InactiveEnter, cmp.Or(p.MainStart, p.InactiveEnter)) // an input may have been repaired during the last attempt
 	// A loop goes on between this apply's repair and its start.
 	tried = min(tried, w.began.UnixNano())
-	if j.Query.Health != nil || j.IsRepaired || slices.ContainsFunc(inputs, func(in Input) bool { return in.CTime > tried }) {
+	isNewer := func(in Input) bool { return in.CTime > tried }
+	if j.Query.Health != nil || j.IsRepaired || slices.ContainsFunc(inputs, isNewer) {
 		_ = w.ResetFailed(ctx, j.Name)
 	}
 }

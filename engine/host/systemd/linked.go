@@ -55,10 +55,12 @@ func enablingLinks(unit unitfile.Unit) []string {
 	top, _ := filepath.Glob(aliasDir + "/*") // the patterns are valid
 	below, _ := filepath.Glob(aliasDir + "/*/*")
 
-	// An instance needs no link of its own beside that of its template, and would count as enabled with one.
+	// An instance needs no link of its own beside that of its template, and would count as
+	// enabled with one.
 	own := ""
 	for _, name := range unitfile.FileNames(unit.Name) {
-		if link := path.Join(aliasDir, name); target(link) == target(unit.File) {
+		link := path.Join(aliasDir, name)
+		if target(link) == target(unit.File) {
 			own = link
 		}
 	}
@@ -67,7 +69,7 @@ func enablingLinks(unit unitfile.Unit) []string {
 		_, err := os.Readlink(link)
 		name := path.Base(link)
 		isOfUnit := target(link) == target(unit.File) && instanceOf(name) == instanceOf(unit.Name)
-		return err != nil || link == own || !isOfUnit && name != unit.Name
+		return err != nil || link == own || (!isOfUnit && name != unit.Name)
 	})
 }
 

@@ -127,8 +127,8 @@ func (w *Writer) newRecord(ctx context.Context, q host.UnitQuery, was Record, lo
 			return &now, nil
 		}
 	case j.State == Unknown && read != nil, read.hasRejection():
-		// Nobody knows about the other inputs. Without this record, each apply would reload the unit
-		// again, or none would repeat a rejected reload.
+		// Nobody knows about the other inputs. Without this record, each apply would reload the
+		// unit again, or none would repeat a rejected reload.
 		if was.Inputs != nil && was.Invocation == p.Invocation {
 			return w.units.withReload(&was, q.Name, p.Invocation), nil
 		}

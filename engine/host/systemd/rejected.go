@@ -63,7 +63,8 @@ func nginxEvidence(pid string, since time.Time) (evidence string, logged bool) {
 	return "its old worker processes still serve requests; see " + name, strings.Contains(tail, "[emerg]")
 }
 
-// refusal returns what the master has logged against a reload that began at since, as ReloadEvidence does.
+// refusal returns what the master has logged against a reload that began at since, as
+// ReloadEvidence does.
 func (r *nginxReload) refusal(since time.Time) (evidence string, logged bool) {
 	const longest = 16 << 20
 	if r.master == "" || errorLogSize(r.master) <= r.logged {
@@ -195,7 +196,8 @@ func (w *Writer) awaitReload(ctx context.Context, j *job, p Properties) error {
 
 func lostWorkersError(j *job, p Properties) error {
 	name, _ := errorLog(fmt.Sprint(p.MainPID), j.queued)
-	return fault.New(fault.Failed, "%s serves nothing, because its new worker processes have exited; see %s", j.Name, name)
+	return fault.New(fault.Failed, "%s serves nothing, because its new worker processes have exited; see %s",
+		j.Name, name)
 }
 
 // rejected replaces the digest of an input that nginx has refused to load. Later, workers that have
@@ -212,5 +214,6 @@ func (w *Writer) noteRejection(j *job, p Properties) {
 	for i := range inputs {
 		inputs[i].Digest = rejected
 	}
-	w.units.noteRead(j.Name, p.Invocation, inputs, func(in Input) bool { return slices.Contains(j.was.Inputs, in.Name) })
+	wasInput := func(in Input) bool { return slices.Contains(j.was.Inputs, in.Name) }
+	w.units.noteRead(j.Name, p.Invocation, inputs, wasInput)
 }

@@ -50,7 +50,8 @@ func (b *Bus) changedTimers(ctx context.Context) (changed []Properties, err erro
 			return nil, err
 		}
 
-		// NeedDaemonReload overlooks a first drop-in, and is set for all units after a change of links.
+		// NeedDaemonReload overlooks a first drop-in, and is set for all units after a
+		// change of links.
 		found := disk.Find(name)
 		files := slices.Concat([]string{timer.Fragment, found.File}, timer.DropIns, found.DropIns)
 		read := max(loads.Last, timer.InactiveExit)
@@ -101,8 +102,10 @@ func (b *Bus) restartTimers(ctx context.Context, timers []Properties) error {
 	b.restarting.Lock()
 	defer b.restarting.Unlock()
 
-	// The ordering keeps systemd from unloading the stopped timers, and with them what it knows of their jobs.
-	argv := []string{"systemd-run", "--quiet", "--collect", "--service-type=oneshot", "--property=DefaultDependencies=no",
+	// The ordering keeps systemd from unloading the stopped timers, and with them what it knows
+	// of their jobs.
+	argv := []string{"systemd-run", "--quiet", "--collect", "--service-type=oneshot",
+		"--property=DefaultDependencies=no",
 		fmt.Sprint("--unit=gyrum-timers-", time.Now().UnixNano()), "--description=gyrum restarts timers"}
 	for _, timer := range timers {
 		argv = append(argv, "--property=After="+timer.ID)
@@ -140,7 +143,8 @@ func restartScript(timers []Properties, now time.Time) string {
 		before = append(before,
 			"mkdir -p "+dir+" "+path.Dir(stampPrefix),
 			"{ echo '[Timer]'; echo Persistent=true; } >"+dropIn,
-			fmt.Sprintf("touch -d %s %s", tool.JournalTime(timer.servedUntil(now)), tool.ShellQuote(stampPrefix+timer.ID)))
+			fmt.Sprintf("touch -d %s %s", tool.JournalTime(timer.servedUntil(now)),
+				tool.ShellQuote(stampPrefix+timer.ID)))
 		after = append(after, "rm -f "+dropIn, "rmdir --ignore-fail-on-non-empty "+dir)
 	}
 
@@ -156,8 +160,8 @@ func restartScript(timers []Properties, now time.Time) string {
 	), "; ")
 }
 
-// servedUntil returns the time up to which a timer owes no run. It owes one whose time has come, and
-// that only waits for RandomizedDelaySec= or AccuracySec=.
+// servedUntil returns the time up to which a timer owes no run. It owes one whose time has come,
+// and that only waits for RandomizedDelaySec= or AccuracySec=.
 func (p Properties) servedUntil(now time.Time) time.Time {
 	due := time.Unix(0, p.nextOnCalendar)
 	if p.SubState == "waiting" && p.nextOnCalendar != 0 && due.Before(now) {

@@ -32,7 +32,7 @@ func (u *Units) FactsOf(ctx context.Context, unit string) (readers.UnitFacts, er
 		if err != nil {
 			return readers.UnitFacts{}, err
 		}
-		facts.HasSocket = facts.HasSocket || strings.HasSuffix(name, ".socket") && trigger.Running()
+		facts.HasSocket = facts.HasSocket || (strings.HasSuffix(name, ".socket") && trigger.Running())
 	}
 	return facts, nil
 }
@@ -94,9 +94,9 @@ func processesOf(p Properties) (all []string) {
 	return all
 }
 
-// lockingProcesses returns the ids of the processes that have locked a lasting file, as nearly every
-// database does. Unlike the open files of a process, the locks are visible to a confined check, so
-// that it plans the same as an apply.
+// lockingProcesses returns the ids of the processes that have locked a lasting file, as nearly
+// every database does. Unlike the open files of a process, the locks are visible to a confined
+// check, so that it plans the same as an apply.
 func lockingProcesses() (pids []string) {
 	var passing []string
 	for _, dir := range []string{"/run", "/run/lock", "/dev/shm"} {

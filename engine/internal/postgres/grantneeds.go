@@ -71,11 +71,14 @@ func (p Prerequisites) ofSessions(privileges []string) string {
 func (p Prerequisites) ofTables(privileges []string) string {
 	switch {
 	case len(p.Sequences) > 0 && hasAny(privileges, "INSERT"):
-		return "the role cannot insert rows without USAGE on the sequence " + advice.Some(p.Sequences, 5) + "; add a grant with objects: sequences and privileges: [USAGE]"
+		return "the role cannot insert rows without USAGE on the sequence " + advice.Some(p.Sequences, 5) +
+			"; add a grant with objects: sequences and privileges: [USAGE]"
 	case len(p.Hidden) > 0 && hasAny(privileges, "SELECT", "INSERT", "UPDATE", "DELETE"):
-		return "row-level security hides all rows of " + advice.Some(p.Hidden, 5) + " from the role; admit the role with CREATE POLICY"
+		return "row-level security hides all rows of " + advice.Some(p.Hidden, 5) +
+			" from the role; admit the role with CREATE POLICY"
 	case len(p.Views) > 0 && hasAny(privileges, "SELECT"):
-		return "the role cannot read the view " + advice.Some(p.Views, 5) + "; grant SELECT on the tables in it to its owner, or with security_invoker to the role"
+		return "the role cannot read the view " + advice.Some(p.Views, 5) +
+			"; grant SELECT on the tables in it to its owner, or with security_invoker to the role"
 	}
 	return ""
 }

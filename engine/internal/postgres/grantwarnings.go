@@ -51,9 +51,11 @@ func (d *DeclaredGrant) surplus(p *Privileges) string {
 	later := without(denied, without(denied, p.Everywhere))
 	switch {
 	case len(left) > 0:
-		return "the role still has " + strings.Join(left, ", ") + ": on columns, through PUBLIC or a membership, or as an owner or superuser"
+		return "the role still has " + strings.Join(left, ", ") +
+			": on columns, through PUBLIC or a membership, or as an owner or superuser"
 	case len(later) > 0:
-		return "the role gets " + strings.Join(later, ", ") + " on new " + d.Objects + " from default privileges for all schemas or for PUBLIC; \\ddp in psql lists them"
+		return "the role gets " + strings.Join(later, ", ") + " on new " + d.Objects +
+			" from default privileges for all schemas or for PUBLIC; \\ddp in psql lists them"
 	}
 	return ""
 }
@@ -67,10 +69,12 @@ func (d *DeclaredGrant) shortfall(r Host, res *drift.Resource, p *Privileges) dr
 	case d.State == "absent" || len(named) == 0:
 		return drift.Reason{}
 	case d.Objects != "database" && p.Barred:
-		why.Text = "the role cannot use them without CONNECT on the database; add a grant with objects: database and privileges: [CONNECT]"
+		why.Text = "the role cannot use them without CONNECT on the database; " +
+			"add a grant with objects: database and privileges: [CONNECT]"
 		needed = "database"
 	case d.inSchema() && !p.Reaches:
-		why.Text = "the role cannot use them without USAGE on the schema; add a grant with objects: schema and privileges: [USAGE]"
+		why.Text = "the role cannot use them without USAGE on the schema; " +
+			"add a grant with objects: schema and privileges: [USAGE]"
 		needed = "schema"
 	case d.Objects == "schema" && slices.Contains(named, "CREATE") && !p.Reaches:
 		why.Text = "the role cannot use the objects that it creates without USAGE on the schema; add that privilege"
@@ -103,6 +107,7 @@ func (d *DeclaredGrant) hasSibling(r Host, res *drift.Resource, objects string) 
 			return false
 		}
 		o, err := declaredGrant(other)
-		return err == nil && o.Port == d.Port && o.Database == d.Database && (objects == "database" || o.Schema == d.Schema)
+		return err == nil && o.Port == d.Port && o.Database == d.Database &&
+			(objects == "database" || o.Schema == d.Schema)
 	})
 }

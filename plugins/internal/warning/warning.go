@@ -25,6 +25,7 @@ func OnReplica(d *guest.Decision, sign string) *guest.Decision {
 	if d == nil || d.Verb == "noop" {
 		return d
 	}
-	return Decision("replica", "this server is a replica ("+sign+"), so gyrum does not write to it and waits for the primary: "+
-		d.Reason.Text+"; apply the change there, and check that replication runs")
+	return Decision("replica",
+		"this server is a replica ("+sign+"), so gyrum does not write to it and waits for the primary: "+
+			d.Reason.Text+"; apply the change there, and check that replication runs")
 }

@@ -157,12 +157,14 @@ func pinBeforeItsPackage(m *managed) {
 	const server = "- {type: package, name: server, version: '2'}\n"
 
 	m.resources(pin + "- {type: package, name: server}")
-	if note := m.check().find("package:server").Note; strings.Contains(note, "tools=1") {
+	note := m.check().find("package:server").Note
+	if strings.Contains(note, "tools=1") {
 		m.t.Errorf("the plan promises what the pin changes: %s", note)
 	}
 
 	m.resources(pin + server)
-	if plan := m.Run(command("check", "--diff")...).Stdout; !strings.Contains(plan, "Pin: version 2") {
+	plan := m.Run(command("check", "--diff")...).Stdout
+	if !strings.Contains(plan, "Pin: version 2") {
 		m.t.Errorf("the plan hides the pin: %s", plan)
 	}
 	m.applyPlan()
@@ -187,7 +189,8 @@ func wrongKeyOfASource(m *managed) {
 	m.converge()
 	m.tolerates("apt-get clean")
 	m.Try(update)
-	if o := m.check(); o.code != 2 || o.find("apt_source:"+source).Reason.Code != "source-unusable" {
+	o := m.check()
+	if o.code != 2 || o.find("apt_source:"+source).Reason.Code != "source-unusable" {
 		m.t.Errorf("after a failed update: %s", o)
 	}
 	m.resources(declare("file:/srv/vendor", "stable", "first"))

@@ -21,7 +21,8 @@ func (m *managed) refusesQuotes(container, ask string) {
 	m.apply()
 	m.Await(ask + ` | grep -x '"My Site"'`)
 	m.Shell("grep -x PORT=80 /etc/web.env")
-	if o := m.check(); o.code != 2 || o.find("env:/etc/web.env").Reason.Code != "quotes-misread" {
+	o := m.check()
+	if o.code != 2 || o.find("env:/etc/web.env").Reason.Code != "quotes-misread" {
 		m.t.Errorf("a file with quotes: %s", o)
 	}
 	m.declines(strings.Replace(quotedEnv, "My", "Our", 1)+container, "declare /etc/web.env as a file")
@@ -40,7 +41,8 @@ func TestDockerGetsNoQuotes(t *testing.T) {
 	t.Parallel()
 	m := bootForCompose(t)
 	m.refusesQuotes(`- {type: file, path: /etc/systemd/system/web.service, content: "[Service]\n`+
-		`ExecStartPre=-docker rm -f web\nExecStart=docker run --name web --env-file /etc/web.env 127.0.0.1:5000/web:1\n`+
+		`ExecStartPre=-docker rm -f web\n`+
+		`ExecStart=docker run --name web --env-file /etc/web.env 127.0.0.1:5000/web:1\n`+
 		`ExecStop=docker kill web\nSuccessExitStatus=137\n"}
 		- {type: systemd_unit, name: web.service, state: started}`, "docker"+askTitle)
 	m.Shell("systemctl stop web; docker rm web")

@@ -32,12 +32,14 @@ func (m *managed) keepsRunning(unit string, during func()) {
 }
 
 func answeringSite(name string, port int, answer string) string {
-	return storyFile("/etc/nginx/conf.d/"+name+".conf", fmt.Sprintf("server { listen %d; return 200 %s; }\n", port, answer))
+	site := fmt.Sprintf("server { listen %d; return 200 %s; }\n", port, answer)
+	return storyFile("/etc/nginx/conf.d/"+name+".conf", site)
 }
 
 func (m *managed) awaitAnswer(port int, answer string) {
 	m.t.Helper()
-	m.Await(fmt.Sprintf(`bash -c 'exec 3<>/dev/tcp/127.0.0.1/%d; printf "GET / HTTP/1.0\r\n\r\n" >&3; grep -qx %s <&3'`, port, answer))
+	m.Await(fmt.Sprintf(`bash -c 'exec 3<>/dev/tcp/127.0.0.1/%d; printf "GET / HTTP/1.0\r\n\r\n" >&3; grep -qx %s <&3'`,
+		port, answer))
 }
 
 func cacheOnPort(port int, more string) string {
@@ -79,11 +81,13 @@ func reloadsForEveryKindOfFile(m *managed) {
 		m.resources(nginx + answeringSite("a", 8001, "two"))
 		m.says(0, "gyrum ssh check")
 
-		listing := startedUnit("nginx", `reload_on: ["file:/etc/nginx/conf.d/a.conf"]`) + answeringSite("a", 8001, "two")
+		listing := startedUnit("nginx", `reload_on: ["file:/etc/nginx/conf.d/a.conf"]`) +
+			answeringSite("a", 8001, "two")
 		m.put("host-roles/t/files/sites/b.conf", "server { listen 8002; return 200 copied; }\n")
 		for i, resource := range []string{
 			"- {type: directory, path: /etc/nginx/sites-enabled, source: sites}\n",
-			`- {type: line, path: /etc/nginx/sites-available/default, key: c, line: "server { listen 8003; return 200 copied; }"}` + "\n",
+			`- {type: line, path: /etc/nginx/sites-available/default, key: c, ` +
+				`line: "server { listen 8003; return 200 copied; }"}` + "\n",
 			storyFile("/srv/d.conf", "server { listen 8004; return 200 copied; }\n") +
 				"- {type: symlink, path: /etc/nginx/conf.d/d.conf, target: /srv/d.conf}\n",
 		} {
@@ -106,7 +110,8 @@ func reloadsForEveryKindOfFile(m *managed) {
 }
 
 func loadsBeforeAndAfterACommand(m *managed) {
-	prove := fmt.Sprintf("- {type: command, id: command:prove, run: %q, creates: /root/proved}\n", connectTo(8011)+" && touch /root/proved")
+	prove := fmt.Sprintf("- {type: command, id: command:prove, run: %q, creates: /root/proved}\n",
+		connectTo(8011)+" && touch /root/proved")
 	m.keepsRunning("nginx", func() {
 		m.deploys(0, answeringSite("proof", 8011, "proof")+startedUnit("nginx")+prove+answeringSite("tls", 8012, "tls"))
 	})
@@ -191,7 +196,8 @@ func sparesVitalUnits(m *managed) {
 		"refusing": "[Unit]\nRefuseManualStop=yes\n[Service]\n" + sleeps,
 		"manager":  "[Service]\nDelegate=yes\n" + sleeps,
 		"filter":   "[Unit]\nBefore=network-pre.target\n[Service]\n" + sleeps,
-		"store":    "[Service]\nExecStart=/usr/bin/flock /var/lib/store.data sh -c 'exec sleep infinity' /srv/%s.conf\n",
+		"store": "[Service]\n" +
+			"ExecStart=/usr/bin/flock /var/lib/store.data sh -c 'exec sleep infinity' /srv/%s.conf\n",
 		"sessions": "[Service]\nExecStart=/usr/bin/redis-server /srv/%s.conf\n",
 		"required": "[Service]\n" + sleeps,
 		"plain":    "[Service]\nExecStart=/usr/bin/flock /run/plain.pid sh -c 'exec sleep infinity' /srv/%s.conf\n",
@@ -263,10 +269,12 @@ func loadsChangedKeys(m *managed) {
 func createsTemporaryFiles(m *managed) {
 	m.Shell("mkdir -p /srv/t/dir; cd /srv/t; for f in f F w L r e dir/file; do echo kept >$f; done")
 	m.Write("/etc/tmpfiles.d/a.conf", "d /run/first 0700\nd /run/other\n")
-	const lines = "d /run/app 0750 - app\nd /run/first 0777\nf+ /srv/t/new - - - - new  text\nf+ /srv/t/f\nF /srv/t/F\n" +
+	const lines = "d /run/app 0750 - app\nd /run/first 0777\n" +
+		"f+ /srv/t/new - - - - new  text\nf+ /srv/t/f\nF /srv/t/F\n" +
 		"w /srv/t/w - - - - lost\nL+ /srv/t/L - - - - /etc\nr /srv/t/r\nD /srv/t/dir - - - 0\n"
 
-	m.deploys(0, storyFile("/etc/tmpfiles.d/b.conf", lines)+"- {type: group, name: app}\n", "loads the change with systemd-tmpfiles")
+	m.deploys(0, storyFile("/etc/tmpfiles.d/b.conf", lines)+"- {type: group, name: app}\n",
+		"loads the change with systemd-tmpfiles")
 	m.prints("stat -c '%G %a' /run/app; cat /srv/t/new", "app 750\nnew  text")
 	m.prints("cd /srv/t; cat f F w L r e dir/file | uniq -c | xargs", "7 kept")
 	m.Shell("test ! -e /run/first && test ! -e /run/other")
@@ -285,7 +293,8 @@ func reportsOldDefinitions(m *managed) {
 
 	m.deploys(0, storyFile(dir+"own.service", "[Unit]\nDescription=new\n"+daemon("red")+"Restart=always\n")+
 		storyFile(dir+"tick.service", daemon("blue"))+
-		storyFile(dir+"packaged@.service.d/t.conf", "[Service]\nEnvironment=COLOR=blue\n"), "packaged@1.service may not have loaded")
+		storyFile(dir+"packaged@.service.d/t.conf", "[Service]\nEnvironment=COLOR=blue\n"),
+		"packaged@1.service may not have loaded")
 
 	report := m.deploys(2, storyFile(dir+"own.service", daemon("blue"))+storyFile(dir+"own@.service", daemon("blue")))
 	m.followAdvice(report, "systemctl restart own.service", "systemctl restart '?own@1.service'?")
@@ -295,7 +304,8 @@ func reportsOldDefinitions(m *managed) {
 
 func reloadsNetworks(m *managed) {
 	m.Shell("systemctl start systemd-networkd; mkdir -p /etc/systemd/networkd.conf.d")
-	network := storyFile("/etc/systemd/network/spare.network", "[Match]\nName=lo\n[Network]\nKeepConfiguration=yes\nAddress=198.51.100.7/24\n")
+	network := storyFile("/etc/systemd/network/spare.network",
+		"[Match]\nName=lo\n[Network]\nKeepConfiguration=yes\nAddress=198.51.100.7/24\n")
 	m.keepsRunning("systemd-networkd", func() {
 		m.deploys(0, network+startedUnit("systemd-networkd"), "systemd-networkd.service reload")
 		m.Await("grep -q 198.51.100.7 /proc/net/fib_trie")

@@ -57,7 +57,8 @@ func (m *managed) endsAnUnfinishedRun() {
 func (m *managed) endsJobsThatDoNotRun() {
 	const restart = "systemctl stop cron; rm -f /run/crond.reboot; systemctl start cron"
 	file := func(name, mark string) string {
-		return fmt.Sprintf("- {type: file, path: /etc/cron.d/%s, content: \"@reboot root touch /run/%s\\n\"}\n", name, mark)
+		return fmt.Sprintf("- {type: file, path: /etc/cron.d/%s, content: \"@reboot root touch /run/%s\\n\"}\n",
+			name, mark)
 	}
 	const job = "- {type: cron_job, name: zz, schedule: '@reboot', command: touch /run/job}\n"
 
@@ -119,8 +120,10 @@ func (m *managed) endsAPlaceholder() {
 
 func (m *managed) endsASkippedSite() {
 	const (
-		site   = "- {type: file, path: /etc/nginx/conf.d/%s, content: \"server { listen 8081; return 200 shop; }\\n\"}\n"
-		nginx  = "- {type: systemd_unit, name: nginx.service, state: started, reload_on: ['file:/etc/nginx/conf.d/*']}\n"
+		site = "- {type: file, path: /etc/nginx/conf.d/%s, " +
+			"content: \"server { listen 8081; return 200 shop; }\\n\"}\n"
+		nginx = "- {type: systemd_unit, name: nginx.service, state: started, " +
+			"reload_on: ['file:/etc/nginx/conf.d/*']}\n"
 		isRead = "nginx -T 2>&1 | grep -c 8081"
 	)
 	m.resources(fmt.Sprintf(site, "shop") + nginx)
@@ -198,7 +201,8 @@ func (m *managed) endsADroppedPort() {
 		ip addr add 192.0.2.1/24 dev yy0; ip link set yy0 up
 		ip -n client addr add 192.0.2.2/24 dev yy1; ip -n client link set yy1 up; systemctl start nginx
 		nft 'table inet other { chain c { type filter hook input priority 0; policy drop; iif lo accept; }; }'`)
-	m.resources(`- {type: nftables_table, family: inet, name: web, rules: "chain c { type filter hook input priority 0; tcp dport 80 accept; }"}`)
+	m.resources(`- {type: nftables_table, family: inet, name: web, ` +
+		`rules: "chain c { type filter hook input priority 0; tcp dport 80 accept; }"}`)
 	m.hasProblem("nftables_table:inet#web", "port-dropped", "open it there too")
 	m.prints(fetch, "closed")
 

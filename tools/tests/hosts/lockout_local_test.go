@@ -166,7 +166,8 @@ func TestADeletedGrantThatTheRoleHadBeforeIsAProblem(t *testing.T) {
 
 	m.appliesLocally("", "", 2, "still works", "declare it with state: absent")
 	m.appliesLocally(fmt.Sprintf(grant, "state: absent"), "", 0)
-	if answer := m.sql("postgres", mayRead); answer != "f" {
+	answer := m.sql("postgres", mayRead)
+	if answer != "f" {
 		t.Errorf("eve may read: %s", answer)
 	}
 	m.appliesLocally("", "", 0)

@@ -27,7 +27,8 @@ func TestAnOlderProblemStopsNothing(t *testing.T) {
 	)
 	isNotInSync := func(out string) {
 		t.Helper()
-		if strings.Contains(out, "in sync") || strings.Contains(out, "converged") || !strings.Contains(out, "1 problem") {
+		claimsSync := strings.Contains(out, "in sync") || strings.Contains(out, "converged")
+		if claimsSync || !strings.Contains(out, "1 problem") {
 			t.Errorf("the output does not say that the host has a problem: %s", out)
 		}
 	}

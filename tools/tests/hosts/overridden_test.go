@@ -16,8 +16,9 @@ const forget = "rm -rf /var/lib/gyrum"
 func (m *managed) endsWith(resources string, exit int, code string) string {
 	m.t.Helper()
 	m.resources(resources)
-	if o := m.apply(); o.code != exit {
-		m.t.Fatalf("want the exit code %d: %s", exit, o)
+	applied := m.apply()
+	if applied.code != exit {
+		m.t.Fatalf("want the exit code %d: %s", exit, applied)
 	}
 
 	o := m.check()
@@ -38,7 +39,8 @@ func (m *managed) runAdvice(text string) {
 func TestSSHDUsesADeclarationOrTheHostIsNotInSync(t *testing.T) {
 	t.Parallel()
 	host := bootInstalled(t, "openssh-server sudo")
-	key := host.Shell("cp -a /etc/ssh /root/ssh; ssh-keygen -q -t ed25519 -N '' -C test -f /root/key; cat /root/key.pub")
+	key := host.Shell("cp -a /etc/ssh /root/ssh; " +
+		"ssh-keygen -q -t ed25519 -N '' -C test -f /root/key; cat /root/key.pub")
 
 	const (
 		main      = "/etc/ssh/sshd_config"
@@ -59,7 +61,8 @@ func TestSSHDUsesADeclarationOrTheHostIsNotInSync(t *testing.T) {
 	run := func(name string, test func(m *managed)) {
 		t.Run(name, func(t *testing.T) {
 			m := host.in(t)
-			m.Shell("rm -r /etc/ssh; cp -a /root/ssh /etc/ssh; " + forget + "; systemctl reset-failed ssh; systemctl restart ssh")
+			m.Shell("rm -r /etc/ssh; cp -a /root/ssh /etc/ssh; " + forget +
+				"; systemctl reset-failed ssh; systemctl restart ssh")
 			test(m)
 		})
 	}
@@ -78,7 +81,8 @@ func TestSSHDUsesADeclarationOrTheHostIsNotInSync(t *testing.T) {
 	})
 
 	run("a new line goes before the first Match", func(m *managed) {
-		m.endsWith(`- {type: line, path: `+main+`, key: sftp, block: "Match User sftp\n  MaxSessions 2\n"}`+"\n"+passwords+
+		m.endsWith(`- {type: line, path: `+main+`, key: sftp, block: "Match User sftp\n  MaxSessions 2\n"}`+"\n"+
+			passwords+
 			`- {type: line, path: `+main+`, key: m, line: Match User guest}
 			- {type: line, path: `+main+`, key: body, line: MaxSessions 1}
 			- {type: line, path: `+main+`, key: lost, line: MaxSessions 3}`, 0, "overruled")
@@ -130,12 +134,15 @@ func TestSSHDUsesADeclarationOrTheHostIsNotInSync(t *testing.T) {
 	})
 
 	run("an adopted server", func(m *managed) {
-		m.Shell("printf 'PasswordAuthentication no\\nPermitRootLogin no\\n' >>" + main + "; install -Dm600 /root/key.pub /root/.ssh/authorized_keys")
-		m.Shell("echo PasswordAuthentication yes | tee " + cloud + ".disabled >" + cloud + "; chmod 600 " + cloud + reload)
+		m.Shell("printf 'PasswordAuthentication no\\nPermitRootLogin no\\n' >>" + main +
+			"; install -Dm600 /root/key.pub /root/.ssh/authorized_keys")
+		m.Shell("echo PasswordAuthentication yes | tee " + cloud + ".disabled >" + cloud +
+			"; chmod 600 " + cloud + reload)
 		const adopted = " --catalog /root/adopted --state-dir /root/state"
 		m.mentionsAll(m.Shell("gyrum adopt"+adopted), cloud+".disabled", "sshd does not read it")
 		m.Shell("gyrum apply --auto-confirm" + adopted)
-		m.mentionsAll(m.Shell("gyrum check -v"+adopted), "sets another value that wins, as declared", "PermitRootLogin no, as declared")
+		m.mentionsAll(m.Shell("gyrum check -v"+adopted), "sets another value that wins, as declared",
+			"PermitRootLogin no, as declared")
 	})
 
 	run("the library's role without Include", func(m *managed) {
@@ -187,18 +194,21 @@ func TestRulesGrantsAndVariablesWithoutEffect(t *testing.T) {
 	t.Run("pg_hba.conf", func(t *testing.T) {
 		m := host.in(t)
 		const hba = "/etc/postgresql/15/main/pg_hba.conf"
-		const service = `- {type: systemd_unit, name: postgresql@15-main.service, state: started, reload_on: ["file:` + hba + `"]}` + "\n"
+		const service = `- {type: systemd_unit, name: postgresql@15-main.service, state: started, ` +
+			`reload_on: ["file:` + hba + `"]}` + "\n"
 		const reject = "- {type: line, path: " + hba + ", key: r, line: host shop app all reject"
 		m.mentionsAll(m.endsWith(reject+"}\n"+service, 2, "overridden"), "; move line", "after: '^# TYPE'")
 		m.holds(psql + "''")
 
-		m.Shell("sed -i -e '$d' -e '/^# TYPE/a host shop app all reject' " + hba + "; systemctl reload postgresql@15-main")
+		m.Shell("sed -i -e '$d' -e '/^# TYPE/a host shop app all reject' " + hba +
+			"; systemctl reload postgresql@15-main")
 		const placed = reject + ", after: '^# TYPE'}\n" + service
 		m.resources(placed)
 		m.converge()
 		m.await("! " + psql + "''")
 
-		m.endsWith(placed+"- {type: line, path: "+hba+", key: a, line: host all all all md5, after: '^# TYPE'}", 0, "overruled")
+		m.endsWith(placed+"- {type: line, path: "+hba+", key: a, line: host all all all md5, after: '^# TYPE'}",
+			0, "overruled")
 	})
 
 	t.Run("variables", func(t *testing.T) {

@@ -23,17 +23,20 @@ func TestAChangeOfAUnitHasNoSideEffect(t *testing.T) {
 	host.Shell("touch /run/runs")
 	const started = "\n- {type: systemd_unit, name: job.timer, state: started}"
 	timer := func(settings string) string {
-		return `- {type: file, path: /etc/systemd/system/job.timer, content: "[Timer]\nAccuracySec=1ms\n` + settings + `\n"}`
+		return `- {type: file, path: /etc/systemd/system/job.timer, ` +
+			`content: "[Timer]\nAccuracySec=1ms\n` + settings + `\n"}`
 	}
 	dropIn := func(at string) string {
 		return "- {type: directory, path: /etc/systemd/system/job.timer.d}\n" +
-			`- {type: file, path: /etc/systemd/system/job.timer.d/at.conf, content: "[Timer]\nOnCalendar=\nOnCalendar=` + at + `\n"}`
+			`- {type: file, path: /etc/systemd/system/job.timer.d/at.conf, ` +
+			`content: "[Timer]\nOnCalendar=\nOnCalendar=` + at + `\n"}`
 	}
 	// A timer that waits for a time in the future owes no run.
 	waitsFor := func(m *managed, at string, runs int) {
 		m.t.Helper()
 		m.Await("systemctl show -P NextElapseUSecRealtime job.timer | grep -F " + at)
-		m.Shell(fmt.Sprintf(`test $(date +%%s -d "$(systemctl show -P NextElapseUSecRealtime job.timer)") -gt $(date +%%s)
+		m.Shell(fmt.Sprintf(
+			`test $(date +%%s -d "$(systemctl show -P NextElapseUSecRealtime job.timer)") -gt $(date +%%s)
 			test $(wc -l </run/runs) = %d; test $(systemctl show -P Persistent job.timer) = no`, runs))
 	}
 
@@ -57,7 +60,8 @@ func TestAChangeOfAUnitHasNoSideEffect(t *testing.T) {
 
 		// The timer is not declared, and a command reloads systemd first.
 		other := m.passedTime()
-		m.resources(dropIn(other) + "\n- {type: command, id: 'command:load', run: systemctl daemon-reload; touch /run/loaded, creates: /run/loaded}")
+		m.resources(dropIn(other) + "\n- {type: command, id: 'command:load', " +
+			"run: systemctl daemon-reload; touch /run/loaded, creates: /run/loaded}")
 		m.converge()
 		waitsFor(m, other, 1)
 	})
@@ -116,22 +120,27 @@ func TestAChangeOfAUnitHasNoSideEffect(t *testing.T) {
 		if m.property("app.service", "InvocationID") != invocation {
 			t.Error("app.service was restarted")
 		}
-		m.Shell(`systemctl daemon-reload; systemctl restart app aide each@one; cd /etc/systemd/system; test ! -L other.service
+		m.Shell(`systemctl daemon-reload; systemctl restart app aide each@one; ` +
+			`cd /etc/systemd/system; test ! -L other.service
 			test "$(ls multi-user.target.wants | grep -E '^(app|aide|each)')" = each@two.service`)
 	})
 
 	t.Run("a command that survives", func(t *testing.T) {
 		m := host.in(t)
 		m.resources(`
-		- {type: command, id: "command:slow", creates: /run/done, run: "echo >>/run/begun; until test -e /run/go; do sleep .1; done; touch /run/done"}`)
+		- {type: command, id: "command:slow", creates: /run/done, ` +
+			`run: "echo >>/run/begun; until test -e /run/go; do sleep .1; done; touch /run/done"}`)
 		m.Shell(`gyrum apply --catalog /c --host t --auto-confirm >/dev/null 2>&1 & apply=$!
-			until test -s /run/begun && grep -qs . /run/gyrum-command-*; do kill -0 $apply; sleep .1; done; kill -9 $apply`)
+			until test -s /run/begun && grep -qs . /run/gyrum-command-*; ` +
+			`do kill -0 $apply; sleep .1; done; kill -9 $apply`)
 
 		status := m.Try("gyrum status --catalog /c")
 		if status.Code != 2 || !strings.Contains(status.String(), "needs a new check") {
 			t.Errorf("status: %s", status)
 		}
-		if o := m.apply(); o.code != 1 || !strings.Contains(o.String(), "still runs from an interrupted apply") {
+
+		o := m.apply()
+		if o.code != 1 || !strings.Contains(o.String(), "still runs from an interrupted apply") {
 			t.Errorf("apply: %s", o)
 		}
 		m.Shell("touch /run/go")
@@ -141,7 +150,8 @@ func TestAChangeOfAUnitHasNoSideEffect(t *testing.T) {
 
 	t.Run("an interrupted undo", func(t *testing.T) {
 		m := host.in(t)
-		m.unit("slow.service", "[Service]\nExecStartPre=/bin/sh -c 'while test -e /run/hold; do sleep .1; done'\nExecStart=/bin/sleep 1000\n")
+		m.unit("slow.service", "[Service]\nExecStartPre=/bin/sh -c 'while test -e /run/hold; do sleep .1; done'\n"+
+			"ExecStart=/bin/sleep 1000\n")
 		for _, content := range []string{"good", "bad"} {
 			m.resources(`
 			- {type: file, path: /srv/slow, content: ` + content + `}
@@ -149,14 +159,17 @@ func TestAChangeOfAUnitHasNoSideEffect(t *testing.T) {
 			m.apply()
 		}
 		m.Shell(`touch /run/hold; gyrum undo last --catalog /c --host t --auto-confirm >/dev/null 2>&1 & undo=$!
-			until test $(systemctl show -P SubState slow) = start-pre; do kill -0 $undo; sleep .1; done; kill -9 $undo; rm /run/hold`)
+			until test $(systemctl show -P SubState slow) = start-pre; ` +
+			`do kill -0 $undo; sleep .1; done; kill -9 $undo; rm /run/hold`)
 
 		status := m.Try("gyrum status --catalog /c")
-		if status.Code != 2 || strings.Contains(status.String(), "in sync") || strings.Contains(status.String(), "next apply") {
+		text := status.String()
+		if status.Code != 2 || strings.Contains(text, "in sync") || strings.Contains(text, "next apply") {
 			t.Errorf("status: %s", status)
 		}
 		m.Shell(`advice=$(gyrum status --catalog /c | tr '\n' ' ' | grep -oE 'gyrum +undo +[0-9A-Z]+')
-			$advice --catalog /c --host t --auto-confirm; grep good /srv/slow; test -z "$(gyrum status --catalog /c | grep interrupted)"`)
+			$advice --catalog /c --host t --auto-confirm; grep good /srv/slow; ` +
+			`test -z "$(gyrum status --catalog /c | grep interrupted)"`)
 	})
 }
 
@@ -174,7 +187,8 @@ func TestAServiceThatIsActiveMustWork(t *testing.T) {
 	}
 	nginx := func(m *managed, settings, site string) {
 		m.resources(`
-		- {type: file, path: /etc/nginx/nginx.conf, content: "pid /run/nginx.pid; error_log /var/log/nginx/error.log; ` +
+		- {type: file, path: /etc/nginx/nginx.conf, ` +
+			`content: "pid /run/nginx.pid; error_log /var/log/nginx/error.log; ` +
 			settings + ` events {} http { server { ` + site + ` } }"}
 		- {type: systemd_unit, name: nginx.service, state: started, reload_on: ["file:/etc/nginx/**"]}`)
 	}
@@ -189,7 +203,8 @@ func TestAServiceThatIsActiveMustWork(t *testing.T) {
 		m.Shell("test $(curl -s 127.0.0.1:8080) = old")
 
 		fails(m, "serves nothing", "--undo-on", "never")
-		if o := m.check(); o.code != 2 || !strings.Contains(o.String(), "serves nothing") {
+		o := m.check()
+		if o.code != 2 || !strings.Contains(o.String(), "serves nothing") {
 			t.Errorf("check: %s", o)
 		}
 		fails(m, "serves nothing")
@@ -202,7 +217,8 @@ func TestAServiceThatIsActiveMustWork(t *testing.T) {
 		m := host.in(t)
 		m.Shell("systemd-run -q -u taken --socket-property ListenStream=0.0.0.0:8081 sleep 600")
 		m.Write("/srv/crash", `while sleep .05; do
-			grep -vx $(cat /run/nginx.pid) /sys/fs/cgroup/system.slice/nginx.service/cgroup.procs | while read -r pid; do
+			grep -vx $(cat /run/nginx.pid) /sys/fs/cgroup/system.slice/nginx.service/cgroup.procs | `+
+			`while read -r pid; do
 				grep -qs 'worker process' /proc/$pid/cmdline && kill -9 $pid
 			done
 		done`)
@@ -217,9 +233,11 @@ func TestAServiceThatIsActiveMustWork(t *testing.T) {
 		m.Shell("test $(curl -s 127.0.0.1:8081) = new")
 
 		// The unit does not list its file.
-		m.Shell("systemd-run -q -u taken2 --socket-property ListenStream=0.0.0.0:8090 sleep 600; systemd-run -q -u crash2 sh /srv/crash")
+		m.Shell("systemd-run -q -u taken2 --socket-property ListenStream=0.0.0.0:8090 sleep 600; " +
+			"systemd-run -q -u crash2 sh /srv/crash")
 		m.resources(`
-		- {type: file, path: /etc/nginx/nginx.conf, content: "pid /run/nginx.pid; error_log /var/log/nginx/error.log; ` +
+		- {type: file, path: /etc/nginx/nginx.conf, ` +
+			`content: "pid /run/nginx.pid; error_log /var/log/nginx/error.log; ` +
 			`events {} http { server { listen 8080; listen 8081; listen 8090; } }"}
 		- {type: systemd_unit, name: nginx.service, state: started}`)
 		fails(m, "rejected the reload")
@@ -247,10 +265,14 @@ func TestAServiceThatIsActiveMustWork(t *testing.T) {
 		if complains() {
 			t.Error("doctor misses the old port before the apply")
 		}
-		if m.converge(); complains() {
+
+		m.converge()
+		if complains() {
 			t.Error("doctor misses the old port after the apply")
 		}
-		if move("8082", "8083"); !complains() {
+
+		move("8082", "8083")
+		if !complains() {
 			t.Error("the new port was not recorded")
 		}
 
@@ -265,7 +287,8 @@ func TestAServiceThatIsActiveMustWork(t *testing.T) {
 		t.Run("the daemon of a "+kind+" service", func(t *testing.T) {
 			m := host.in(t)
 			name := kind + ".service"
-			m.unit(name, "[Service]\nType="+kind+"\nRemainAfterExit=yes\nGuessMainPID=no\nExecStart=/bin/sh -c 'sh /srv/"+kind+" &'\n")
+			m.unit(name, "[Service]\nType="+kind+"\nRemainAfterExit=yes\nGuessMainPID=no\n"+
+				"ExecStart=/bin/sh -c 'sh /srv/"+kind+" &'\n")
 			declare := func(script string) {
 				m.resources(`
 				- {type: file, path: /srv/` + kind + `, content: ` + script + `}
@@ -289,7 +312,8 @@ func TestAServiceThatIsActiveMustWork(t *testing.T) {
 		m.converge()
 		replace := func(rule string) {
 			m.resources(`
-			- {type: command, id: 'command:load', run: nft ` + rule + ` && touch /run/loaded, creates: /run/loaded}` + kept)
+			- {type: command, id: 'command:load', run: nft ` + rule +
+				` && touch /run/loaded, creates: /run/loaded}` + kept)
 		}
 
 		replace("add nonsense")

@@ -263,7 +263,8 @@ func TestWhichDeletedKeysThatGyrumHasNotCreatedArePruned(t *testing.T) {
 
 					run := b.converge(c.settings, c.after).run()
 					b.wantText(c.stays, annsKeys, "guest")
-					if named := b.leftovers().Access; len(named) > 0 != c.isNamed {
+					named := b.leftovers().Access
+					if len(named) > 0 != c.isNamed {
 						b.t.Fatalf("the dropped access is %+v", named)
 					}
 

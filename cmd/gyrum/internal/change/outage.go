@@ -94,7 +94,9 @@ func (r *run) endOutage(ctx context.Context, id string, failure error) error {
 	if err := undoing.examineUndo(ctx, outage); err != nil {
 		outage.Risks = append(outage.Risks, "it cannot be planned: "+err.Error())
 	}
-	if objections := outage.Objections(); len(objections) > 0 {
+
+	objections := outage.Objections()
+	if len(objections) > 0 {
 		r.Observer.List("The undo is not automatic, because:", objections)
 		return r.outageRemains(id, failure)
 	}

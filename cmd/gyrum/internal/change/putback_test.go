@@ -221,7 +221,8 @@ func TestAFailedSuccessorKeepsNoAccessThatIsDeclaredAbsent(t *testing.T) {
 func TestAFailedRepairInAnEnvironmentFileLeadsToTheFirstAttempt(t *testing.T) {
 	onServer(t, annsRule, func(b *bench) {
 		declare := func(argument, variable string) {
-			b.declareWith(keepsOutage, changetest.File("/srv/env", variable), daemon("api", argument+"\nEnvironmentFile=/srv/env"))
+			api := daemon("api", argument+"\nEnvironmentFile=/srv/env")
+			b.declareWith(keepsOutage, changetest.File("/srv/env", variable), api)
 		}
 		declare("", "A=1")
 		b.do(apply()).want(drift.ExitOK)

@@ -80,13 +80,14 @@ func (s State) cutRuns(st text.Status) (runs []text.CutRun) {
 		if err == nil && log.Start != nil {
 			summary := log.Summary()
 			hasChanged := summary.Executed+summary.Interrupted > 0
-			isCut = isCut || hasChanged && (log.End == nil || log.End.Interrupted)
+			isCut = isCut || (hasChanged && (log.End == nil || log.End.Interrupted))
 			run.Kind = undo.KindOf(summary)
 			run.Undoes = log.Start.Origin.Undoes
 			if log.End == nil {
 				run.Killed = log.Records[len(log.Records)-1].Time
 			}
 		}
+
 		if isCut {
 			runs = append(runs, run)
 		}

@@ -271,7 +271,8 @@ func HasOwnPlaceholder(text string) bool {
 		if r.scope == scopeValue {
 			return !HasShellValue(text)
 		}
-		return r.scope == scopeHost && r.path[0] == "values" || new(Role).has(r)
+		isHostValue := r.scope == scopeHost && r.path[0] == "values"
+		return isHostValue || new(Role).has(r)
 	})
 }
 

@@ -155,12 +155,14 @@ func TestWhatAnUpdateCannotProvideIsListed(t *testing.T) {
 		}
 	}
 	expect("filter=lfs for logo.png, ident for v.c, submodule lib", "")
-	if got := strings.Join(s.state().Missing, " "); got != "lib logo.png" {
-		t.Errorf("missing %q", got)
+	missing := strings.Join(s.state().Missing, " ")
+	if missing != "lib logo.png" {
+		t.Errorf("missing %q", missing)
 	}
 	shell(t, s.Path, "echo image >logo.png; touch lib/provided")
-	if got := s.state().Missing; len(got) > 0 {
-		t.Errorf("missing %q, although somebody has provided all", got)
+	stillMissing := s.state().Missing
+	if len(stillMissing) > 0 {
+		t.Errorf("missing %q, although somebody has provided all", stillMissing)
 	}
 	s.Claims = map[string]unpack.Claim{"lib": {Whole: true}}
 	shell(t, s.Path, `echo image >logo.png; rm v.c; git checkout -q v.c; printf '1\r\n' >a`)

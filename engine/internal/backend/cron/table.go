@@ -61,7 +61,8 @@ func TableWarnings(h Host, res *drift.Resource, installed bool) (warnings []drif
 func (j job) obstacleInTable(h Host, file string, line crontab.Line) (code, text string) {
 	user := cmp.Or(line.User, path.Base(file))
 	if word, _, _ := strings.Cut(strings.ReplaceAll(j.command, "\t", " "), " "); line.User == "" && j.isOnlyAUser(h, word, user) {
-		return reasonBlocked, "cron takes " + word + " for the job's program, because a user's table has no field for the user; remove it"
+		return reasonBlocked, "cron takes " + word +
+			" for the job's program, because a user's table has no field for the user; remove it"
 	}
 	if !j.installed {
 		return reasonIgnored, j.obstacle(h)

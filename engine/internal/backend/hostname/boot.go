@@ -19,7 +19,8 @@ func bootWarning(r Host, name string) (code, text string) {
 	inContainer := read("/run/systemd/container") != "" // systemd ignores the command line there
 	for _, word := range cmdline {
 		if other, ok := strings.CutPrefix(word, "systemd.hostname="); ok && other != name && !inContainer {
-			return problem.LostAtBoot, "the kernel command line has " + livestate.Shown(word) + ", which takes precedence at boot; remove it there"
+			return problem.LostAtBoot, "the kernel command line has " + livestate.Shown(word) +
+				", which takes precedence at boot; remove it there"
 		}
 	}
 	if !cloudInitRuns(r) || Parse(read("/var/lib/cloud/data/previous-hostname")) == name {
@@ -28,7 +29,8 @@ func bootWarning(r Host, name string) (code, text string) {
 	if preserves(cloudConfig(r)) {
 		return "", ""
 	}
-	return "", `cloud-init may revert the hostname at boot; declare the file /etc/cloud/cloud.cfg.d/99_hostname.cfg with "preserve_hostname: true"`
+	return "", `cloud-init may revert the hostname at boot; ` +
+		`declare the file /etc/cloud/cloud.cfg.d/99_hostname.cfg with "preserve_hostname: true"`
 }
 
 var preserveLine = lazy.Regexp(`(?m)^["']?preserve_hostname["']?[ \t]*:[ \t]+["']?(\w*)`)

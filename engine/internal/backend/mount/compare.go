@@ -172,7 +172,8 @@ func (p *point) compareOptions() error {
 	pending, err := p.r.Readback("pending " + p.path)
 	if pending.Output != "" && pending.Input == livestate.Digest(p.instance()) {
 		p.warn("the kernel does not confirm the change of " + pending.Output + "; " + p.whenInEffect())
-		if kept := p.stillInEffect(split(pending.Output)); len(kept) > 0 {
+		kept := p.stillInEffect(split(pending.Output))
+		if len(kept) > 0 {
 			p.defeat("kernel-outdated", "it is still mounted with the deleted option "+strings.Join(kept, ",")+
 				"; reboot, or unmount it and apply again")
 		}
@@ -184,7 +185,8 @@ func (p *point) compareOptions() error {
 func (p *point) stillInEffect(list []string) []string {
 	return slices.DeleteFunc(list, func(option string) bool {
 		_, reported := p.live.options().value(nameOf(option))
-		return !reported || slices.ContainsFunc(p.dataOf(*p.now), func(o string) bool { return nameOf(o) == nameOf(option) })
+		hasSameName := func(o string) bool { return nameOf(o) == nameOf(option) }
+		return !reported || slices.ContainsFunc(p.dataOf(*p.now), hasSameName)
 	})
 }
 

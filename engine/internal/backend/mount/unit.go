@@ -96,8 +96,9 @@ func (p *point) checkDependencies(finder *unitfile.Finder, settings unitfile.Set
 		case p.BootDiffers:
 			p.MissingUnit = cmp.Or(p.MissingUnit, unit)
 		default:
-			p.defeat(problem.LostAtBoot, "it depends on "+unit+", which does not exist, so the next boot cannot mount it; "+
-				"declare that unit, or remove the dependency")
+			p.defeat(problem.LostAtBoot,
+				"it depends on "+unit+", which does not exist, so the next boot cannot mount it; "+
+					"declare that unit, or remove the dependency")
 		}
 	}
 }

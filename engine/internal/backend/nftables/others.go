@@ -58,7 +58,8 @@ func OtherTableWarning(ctx context.Context, r Host, own []Table, accepted []stri
 		for _, entry := range accepted {
 			port, protocol, _ := strings.Cut(entry, "/")
 			drops := overlooksIn(protocol, rules, port)
-			effect := " drops incoming packets for the port " + port + ", so accepting it here has no effect; open it there too"
+			effect := " drops incoming packets for the port " + port +
+				", so accepting it here has no effect; open it there too"
 			switch {
 			case drops && declared != nil:
 				text := "the " + other.String() + " of the role " + declared.Role + effect
@@ -69,7 +70,8 @@ func OtherTableWarning(ctx context.Context, r Host, own []Table, accepted []stri
 				text := "the undeclared " + other.String() + effect + ", or remove that table"
 				return drift.Reason{Code: "port-dropped", Text: text}
 			case declared == nil && !slices.Contains(strings.FieldsFunc(rules, isNoDigit), port):
-				text := "the " + other.String() + " drops incoming packets by default and does not name the port " + port +
+				text := "the " + other.String() +
+					" drops incoming packets by default and does not name the port " + port +
 					", so accepting it here may have no effect; open it there too, or remove that table"
 				note = cmp.Or(note, drift.Reason{Text: text})
 			}

@@ -51,8 +51,8 @@ func TestADeclaredTableClosesAPortOfAnother(t *testing.T) {
 	} {
 		host := withFirewall{rules: chain("input", "drop", usual+c.other), state: c.state}
 		got := otherTableWarning(t.Context(), host, Table{"inet", "app"}, c.own)
-		if (got.Code == problem.Overruled) != c.warns || (got.Text != "") != c.warns || c.warns && !strings.Contains(got.Text,
-			"of the role firewall drops incoming packets for the port 80,") {
+		namesPort := strings.Contains(got.Text, "of the role firewall drops incoming packets for the port 80,")
+		if (got.Code == problem.Overruled) != c.warns || (got.Text != "") != c.warns || (c.warns && !namesPort) {
 			t.Errorf("%+v: the warning is %+v", c, got)
 		}
 	}

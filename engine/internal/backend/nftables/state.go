@@ -128,7 +128,8 @@ func State(ctx context.Context, r Host, res *drift.Resource) (Reply, error) {
 		other := otherTableWarning(ctx, r, t.Table, live)
 		warnings := []string{other.Text, unflushedWarning(r, res), reply.Warning}
 		reply.WarningCode = other.Code
-		reply.Warning = strings.Join(slices.DeleteFunc(warnings, func(text string) bool { return text == "" }), "; also, ")
+		isEmpty := func(text string) bool { return text == "" }
+		reply.Warning = strings.Join(slices.DeleteFunc(warnings, isEmpty), "; also, ")
 	}
 	if len(reply.Rules) > maxEarlierRules {
 		reply.Rules = ""

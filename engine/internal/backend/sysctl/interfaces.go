@@ -79,8 +79,8 @@ func (h network) isDefeated(scope, name string, want int64) bool {
 	case name == "disable_ipv6":
 		return want == 1
 	case strings.HasSuffix(name, "_redirects"):
-		// Each interface begins with 1. With the default, a role that cannot know their names has declared
-		// all that it can, and the next boot may bring the rest.
+		// Each interface begins with 1. With the default, a role that cannot know their names has
+		// declared all that it can, and the next boot may bring the rest.
 		return want == 0 && !h.declared(scope+"/default/"+name)
 	}
 	// Network managers turn IPv6's features off in the kernel, and provide them themselves.

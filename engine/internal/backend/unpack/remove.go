@@ -96,7 +96,8 @@ func (t Target) Remove(tree files.WriteTree) error {
 		return fault.New(fault.Busy, "%s has files that are not from its archive by now: plan again", t.Path)
 	}
 
-	if err = tree.RemoveTree(t.Path); err == nil || fault.Of(err).Code != fault.UnsafePath || !d.trusted {
+	err = tree.RemoveTree(t.Path)
+	if err == nil || fault.Of(err).Code != fault.UnsafePath || !d.trusted {
 		return err
 	}
 	// RemoveTree refuses a directory that a user could have moved here. The list vouches for all that is in this one.

@@ -32,7 +32,8 @@ type Hidden struct {
 
 // String describes the rule and the remedy. It quotes no line, since options can have passwords.
 func (h Hidden) String() string {
-	return fmt.Sprintf("PostgreSQL takes the first rule that matches, so line %d decides in place of line %d; move line %[2]d above it", h.By, h.Line)
+	return fmt.Sprintf("PostgreSQL takes the first rule that matches, "+
+		"so line %d decides in place of line %d; move line %[2]d above it", h.By, h.Line)
 }
 
 // Find returns the hidden rules among the own lines of a file, once for each rule that hides them.
@@ -45,7 +46,7 @@ func Find(file, own string) (all []Hidden) {
 		}
 		for _, earlier := range rules[:i] {
 			isCovered := earlier.covers(r)
-			if isCovered && earlier.method != r.method || earlier.admitsPartOf(r) {
+			if (isCovered && earlier.method != r.method) || earlier.admitsPartOf(r) {
 				all = append(all, Hidden{Line: r.number, By: earlier.number})
 			}
 			if isCovered {

@@ -35,11 +35,13 @@ func TestARuleBelowOneThatMatchesFirst(t *testing.T) {
 		"# local shop app trust":                    "",
 	} {
 		got := fmt.Sprint(Find(debian+line+"\n", line))
-		if !strings.Contains(got, want) || want == "" && got != "[]" {
+		if !strings.Contains(got, want) || (want == "" && got != "[]") {
 			t.Errorf("%s: got %q, want %q", line, got, want)
 		}
-		if got := Find(line+"\n"+debian, line); got != nil {
-			t.Errorf("%s at the top: %s", line, got)
+
+		atTop := Find(line+"\n"+debian, line)
+		if atTop != nil {
+			t.Errorf("%s at the top: %s", line, atTop)
 		}
 	}
 }
@@ -48,7 +50,8 @@ func FuzzWarning(f *testing.F) {
 	f.Add(debian)
 	f.Add("host a b 1.2.3.4 255.0.0.0\nlocal \"a b\nhost a, \\")
 	f.Fuzz(func(t *testing.T, text string) {
-		if got := Find(text, ""); got != nil {
+		got := Find(text, "")
+		if got != nil {
 			t.Errorf("without own lines: %s", got)
 		}
 		Find(text, text)

@@ -30,7 +30,8 @@ func (h Host) Warnings(res *drift.Resource, isSet bool) (all []drift.Reason) {
 	entries, defaults := Declared(res)
 	add := func(why drift.Reason, err error) {
 		if err != nil {
-			why = drift.Reason{Code: problem.Uncertain, Text: "gyrum cannot tell whether the ACL has its effect: " + err.Error()}
+			text := "gyrum cannot tell whether the ACL has its effect: " + err.Error()
+			why = drift.Reason{Code: problem.Uncertain, Text: text}
 		}
 		if why.Text != "" {
 			all = append(all, why)
@@ -81,7 +82,8 @@ func (h Host) unreachable(e Entry, p string, isSet bool) (why drift.Reason, err 
 			why.Code = problem.Overruled
 			remedy = fmt.Sprintf("give that directory an acl with %s", passage)
 		}
-		why.Text = fmt.Sprintf("%s has no effect, because %s cannot enter a directory on the way: %s; %s", e, u.Name, o.Describe(h.Names), remedy)
+		why.Text = fmt.Sprintf("%s has no effect, because %s cannot enter a directory on the way: %s; %s",
+			e, u.Name, o.Describe(h.Names), remedy)
 	}
 	return why, nil
 }
@@ -102,19 +104,23 @@ func (h Host) disregarded(e Entry, p string) (why drift.Reason, err error) {
 	}
 
 	why.Code = problem.Overridden
-	if owner := h.Owner(p); owner != nil && cmp.Or(owner.Text("mode"), "keep") != "keep" {
+	owner := h.Owner(p)
+	if owner != nil && cmp.Or(owner.Text("mode"), "keep") != "keep" {
 		why.Code = problem.Overruled
 	}
 
 	ofOwner := access.Permission(stat.Mode >> 6 & 7)
 	switch {
 	case stat.UID == u.UID && ofOwner != e.Grants:
-		why.Text = fmt.Sprintf("%s has no effect, because %s owns the path and gets the owner's digit of the mode %04o; remove the entry, or change the mode", e, u.Name, stat.Mode)
+		why.Text = fmt.Sprintf("%s has no effect, because %s owns the path "+
+			"and gets the owner's digit of the mode %04o; remove the entry, or change the mode", e, u.Name, stat.Mode)
 		if e.Grants&^ofOwner&^access.Execute == 0 { // setfacl -R leaves such entries, and the owner lacks nothing
 			why.Code = problem.Uncertain
 		}
-	case stat.UID != u.UID && stat.Mode&0o070 == 0 && access.Permission(stat.Mode&7)&^e.Grants != 0 && !slices.Contains(u.GIDs, stat.GID):
-		why.Text = fmt.Sprintf("%s denies nothing, because the kernel disregards an ACL while the group's digit of the mode is 0; change the mode %04o to %04o",
+	case stat.UID != u.UID && stat.Mode&0o070 == 0 && access.Permission(stat.Mode&7)&^e.Grants != 0 &&
+		!slices.Contains(u.GIDs, stat.GID):
+		why.Text = fmt.Sprintf("%s denies nothing, because the kernel disregards an ACL "+
+			"while the group's digit of the mode is 0; change the mode %04o to %04o",
 			e, stat.Mode, stat.Mode|stat.Mode&7<<3)
 	}
 	return why, nil

@@ -104,7 +104,8 @@ func (s *Survey) factsOf(ctx context.Context, name string) knownUnit {
 	if err != nil {
 		facts = UnitFacts{Runs: true} // nothing may be done to it
 	}
-	known := knownUnit{facts, sync.OnceValue(func() bool { return manager.SeemsVital(context.WithoutCancel(ctx), name) })}
+	seemsVital := sync.OnceValue(func() bool { return manager.SeemsVital(context.WithoutCancel(ctx), name) })
+	known := knownUnit{facts, seemsVital}
 	s.facts.Store(name, known)
 	return known
 }

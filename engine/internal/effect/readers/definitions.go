@@ -19,14 +19,17 @@ import (
 func (s *Survey) loadsOfDefinition(ctx context.Context, p string) (all []dueLoad) {
 	d, isDefinition := systemdpath.DefinitionAt(p)
 	isOfService := isDefinition && !systemdpath.Quadlet(p) && path.Ext(d.Name) == ".service"
-	if !isOfService || strings.HasSuffix(d.Name, "-.service") && !strings.Contains(d.Name, "@") {
+	isForPrefix := strings.HasSuffix(d.Name, "-.service") && !strings.Contains(d.Name, "@")
+	if !isOfService || isForPrefix {
 		return nil
 	}
 
 	units := []string{d.Name}
 	prefix, _, hasTemplate := strings.Cut(d.Name, "@")
 	if isTemplate(d.Name) {
-		isOther := func(unit string) bool { return !strings.HasPrefix(unit, prefix+"@") || path.Ext(unit) != ".service" }
+		isOther := func(unit string) bool {
+			return !strings.HasPrefix(unit, prefix+"@") || path.Ext(unit) != ".service"
+		}
 		units = slices.DeleteFunc(s.loadedInstances(ctx), isOther)
 	}
 	// The instances of a package, such as getty@ and user@, may run until the next boot.
@@ -34,7 +37,7 @@ func (s *Survey) loadsOfDefinition(ctx context.Context, p string) (all []dueLoad
 
 	for _, unit := range units {
 		service := s.serviceOf(ctx, unit)
-		follows := s.followsItsFiles(unit) || !hasTemplate && slices.ContainsFunc(service.Units(), s.followsItsFiles)
+		follows := s.followsItsFiles(unit) || (!hasTemplate && slices.ContainsFunc(service.Units(), s.followsItsFiles))
 		if !follows && !s.declaresLoad(ctx, service, p) && !s.keepsSettings(ctx, p) {
 			all = append(all, dueLoad{Path: p, Unit: unit, Load: services.Restart, Guessed: isPackaged})
 		}
@@ -51,7 +54,8 @@ func (s *Survey) followsItsFiles(unit string) bool {
 
 // forManager are the beginnings of the settings of a service that take effect with a daemon-reload.
 var forManager = []string{"Restart", "Timeout", "ExecStop", "ExecReload", "Kill", "SuccessExitStatus", "StartLimit",
-	"MemoryMax", "MemoryHigh", "MemoryLow", "MemoryMin", "MemorySwapMax", "CPUQuota", "CPUWeight", "IOWeight", "TasksMax"}
+	"MemoryMax", "MemoryHigh", "MemoryLow", "MemoryMin", "MemorySwapMax",
+	"CPUQuota", "CPUWeight", "IOWeight", "TasksMax"}
 
 // keepsSettings reports whether a change of a unit file or a quadlet leaves alone all that a
 // process is started with, and all that Podman creates.
@@ -67,6 +71,7 @@ func (s *Survey) keepsSettings(ctx context.Context, p string) bool {
 	if planned == nil {
 		return false
 	}
+
 	removesDropIn := planned.Kind == "" && path.Ext(p) == ".conf"
 	if planned.Content == nil && !removesDropIn {
 		return false

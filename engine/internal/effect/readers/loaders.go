@@ -36,7 +36,8 @@ func (s *Survey) LoaderNote(ctx context.Context, res *drift.Resource) string {
 	p := declares.FilePath(res)
 	service, hasLoader := s.loaderOf(p)
 	isRemoval := declares.Absent(res) && !declares.Part(res)
-	if !hasLoader || isRemoval && service.Name != services.Sysctl || p == sysctl.ConfPath && s.bootMissesSysctlConf(ctx) {
+	cannotUnload := isRemoval && service.Name != services.Sysctl
+	if !hasLoader || cannotUnload || (p == sysctl.ConfPath && s.bootMissesSysctlConf(ctx)) {
 		return ""
 	}
 	return "the apply loads the change with " + service.Name

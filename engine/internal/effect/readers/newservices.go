@@ -19,7 +19,8 @@ type Loads interface {
 	// MayRestart reports whether the service's files are complete and tested, and its restart would
 	// disturb no other unit. pending are the files that the apply has yet to change.
 	MayRestart(ctx context.Context, unit string, pending []string) bool
-	// HasDueInput reports whether a unit has yet to load a file that is its input without being listed.
+	// HasDueInput reports whether a unit has yet to load a file that is its input without
+	// being listed.
 	HasDueInput(ctx context.Context, unit *drift.Resource) bool
 }
 

@@ -21,7 +21,7 @@ func (a *Apply) restartsNeededFor(ctx context.Context, e Edit) (all []dueLoad, d
 	for _, service := range a.survey.installedServices(ctx) {
 		due := dueLoad{Path: e.Path, Unit: service.Unit, Load: services.Restart}
 		knowsRestarts := service.StartSettings != "" || service.SkippedByReload != ""
-		isRead := service.config.Loads(e.Path) || service.Inspection != "" && service.Covers(e.Path)
+		isRead := service.config.Loads(e.Path) || (service.Inspection != "" && service.Covers(e.Path))
 		if !knowsRestarts || !isRead || !a.survey.mayRun(ctx, due) {
 			continue
 		}

@@ -62,7 +62,8 @@ func (s *Survey) Unloaded(ctx context.Context, res *drift.Resource, willChange b
 		}
 		isDriftOfUnit := d.Unit != "" && d.Setting == "" && s.declaresLoad(ctx, s.serviceOf(ctx, d.Unit), d.Path)
 		isWrongGuess := d.Guessed && s.namesReader(withoutSelection(ctx), d.Path)
-		if (isDriftOfUnit || isWrongGuess) && !s.redefines(d) || d.MayAct && s.willImply(ctx, d) {
+		isNeedless := (isDriftOfUnit || isWrongGuess) && !s.redefines(d)
+		if isNeedless || (d.MayAct && s.willImply(ctx, d)) {
 			continue
 		}
 		reloader := s.reloaderOf(ctx, d)
@@ -238,7 +239,7 @@ func (s *Survey) willNotLoad(ctx context.Context, res *drift.Resource, d dueLoad
 	}
 
 	remedy := fmt.Sprintf("add %s to the unit's %s", res.ID, d.Load.Field())
-	needsOnlyUnit := systemdpath.Holds(d.Path) || d.Load == services.Reload && !declares.Tree(res)
+	needsOnlyUnit := systemdpath.Holds(d.Path) || (d.Load == services.Reload && !declares.Tree(res))
 	if needsOnlyUnit && s.startedUnitOf(ctx, d) == nil {
 		remedy = "declare that unit with state: started"
 	}

@@ -47,7 +47,8 @@ func (srv *Server) refusalBy(f Key, keyword, fact, remedy string) drift.Reason {
 	return refusal(isDeclared, fact, remedy+" and reload sshd, or declare the key absent")
 }
 
-// openToOthers returns what sshd's StrictModes objects to. Debian's sshd accepts that a user's own group can write.
+// openToOthers returns what sshd's StrictModes objects to. Debian's sshd accepts that a user's own
+// group can write.
 func (srv *Server) openToOthers(f Key) string {
 	if f.config.Always("strictmodes", "no", "yes") {
 		return ""
@@ -60,7 +61,9 @@ func (srv *Server) openToOthers(f Key) string {
 		if err != nil || !s.Exists || s.Mode&0o022 == 0 {
 			continue
 		}
-		if group, err := srv.host.GroupName(s.GID); s.Mode&0o002 != 0 || err != nil || group != f.User.Name {
+
+		group, err := srv.host.GroupName(s.GID)
+		if s.Mode&0o002 != 0 || err != nil || group != f.User.Name {
 			return p
 		}
 	}
@@ -74,16 +77,19 @@ func (srv *Server) whyIgnored(f Key) (all []drift.Reason) {
 	}
 
 	if !f.read {
-		all = append(all, srv.refusalBy(f, "AuthorizedKeysFile", "sshd does not read "+f.Path, "add .ssh/authorized_keys to AuthorizedKeysFile"))
+		all = append(all, srv.refusalBy(f, "AuthorizedKeysFile", "sshd does not read "+f.Path,
+			"add .ssh/authorized_keys to AuthorizedKeysFile"))
 	}
 	all = append(all, srv.whyExcluded(f)...)
 	if srv.revoked(f) {
 		list := f.config.Possible("revokedkeys")[0].Args[0]
-		all = append(all, refusal(srv.host.Owner(list) != nil, "the key is in sshd's RevokedKeys file", "declare it absent, or remove it from "+list))
+		all = append(all, refusal(srv.host.Owner(list) != nil, "the key is in sshd's RevokedKeys file",
+			"declare it absent, or remove it from "+list))
 	}
 
 	if f.config.Always("usepam", "no", "no") {
-		if entry, err := srv.host.Shadow(f.User.Name); err == nil && entry.Locked() {
+		entry, err := srv.host.Shadow(f.User.Name)
+		if err == nil && entry.Locked() {
 			user := srv.host.DeclaredUser(f.User.Name)
 			isDeclared := user != nil && string(user.Field("locked")) == "true"
 			all = append(all, refusal(isDeclared, "with UsePAM no, sshd refuses the locked account "+f.User.Name,
@@ -97,10 +103,12 @@ func (srv *Server) whyIgnored(f Key) (all []drift.Reason) {
 func (srv *Server) whyExcluded(f Key) (all []drift.Reason) {
 	name := f.User.Name
 	if f.config.Always("pubkeyauthentication", "no", "yes") {
-		all = append(all, srv.refusalBy(f, "PubkeyAuthentication", "sshd has PubkeyAuthentication no for "+name, "set it to yes"))
+		all = append(all, srv.refusalBy(f, "PubkeyAuthentication", "sshd has PubkeyAuthentication no for "+name,
+			"set it to yes"))
 	}
 	if f.User.UID == 0 && f.config.Always("permitrootlogin", "no", "prohibit-password") {
-		all = append(all, srv.refusalBy(f, "PermitRootLogin", "sshd has PermitRootLogin no", "set it to prohibit-password"))
+		all = append(all, srv.refusalBy(f, "PermitRootLogin", "sshd has PermitRootLogin no",
+			"set it to prohibit-password"))
 	}
 
 	keyword, _ := f.config.Excluded() // unknown groups prove nothing
@@ -121,10 +129,13 @@ func (srv *Server) whyUnreadable(f Key) (all []drift.Reason) {
 		needed := uint32(0o011)
 		if p == f.Path {
 			needed = 0o044
-			if have, want, err := srv.host.WrongLabel(real, s.Kind); err == nil && want != "" {
-				all = append(all, reason(problem.Uncertain, "sshd may be denied %s, whose SELinux label is %s; run restorecon on it", p, have))
+			have, want, err := srv.host.WrongLabel(real, s.Kind)
+			if err == nil && want != "" {
+				all = append(all, reason(problem.Uncertain,
+					"sshd may be denied %s, whose SELinux label is %s; run restorecon on it", p, have))
 			}
 		}
+
 		if f.User.UID != 0 && s.UID != f.User.UID && s.Mode&needed == 0 {
 			remedy := "run chmod o+rX " + p
 			if f.inHome() {
@@ -136,7 +147,8 @@ func (srv *Server) whyUnreadable(f Key) (all []drift.Reason) {
 	return all
 }
 
-// revoked reports whether sshd's RevokedKeys file lists the key as text. An unreadable list proves nothing.
+// revoked reports whether sshd's RevokedKeys file lists the key as text. An unreadable list
+// proves nothing.
 func (srv *Server) revoked(f Key) bool {
 	return !slices.ContainsFunc(f.config.Possible("revokedkeys", "none"), func(s sshdconfig.Setting) bool {
 		text, err := srv.host.ReadSettings(s.Args[0])
@@ -154,22 +166,32 @@ func (srv *Server) whyRefused(f Key) (all []drift.Reason) {
 		return s.Args[0] == "any" || strings.Contains(strings.Join(s.Args, " "), "publickey")
 	}
 	if !slices.ContainsFunc(f.config.Possible("authenticationmethods", "any"), allowsKeys) {
-		all = append(all, srv.refusalBy(f, "AuthenticationMethods", "sshd's AuthenticationMethods lacks publickey", "add that method"))
+		all = append(all, srv.refusalBy(f, "AuthenticationMethods", "sshd's AuthenticationMethods lacks publickey",
+			"add that method"))
 	}
-	if f.User.UID == 0 && f.config.Always("permitrootlogin", "forced-commands-only", "") && !strings.Contains(strings.ToLower(f.Line.Line), `command="`) {
-		all = append(all, srv.refusalBy(f, "PermitRootLogin", "sshd has PermitRootLogin forced-commands-only, and the key has no command option",
+
+	hasCommand := strings.Contains(strings.ToLower(f.Line.Line), `command="`)
+	if f.User.UID == 0 && f.config.Always("permitrootlogin", "forced-commands-only", "") && !hasCommand {
+		all = append(all, srv.refusalBy(f, "PermitRootLogin",
+			"sshd has PermitRootLogin forced-commands-only, and the key has no command option",
 			"give the key that option, or set prohibit-password"))
 	}
-	namesAlgorithms := !f.config.Always("pubkeyacceptedalgorithms", "", "") || !f.config.Always("pubkeyacceptedkeytypes", "", "")
+
+	namesAlgorithms := !f.config.Always("pubkeyacceptedalgorithms", "", "") ||
+		!f.config.Always("pubkeyacceptedkeytypes", "", "")
 	if strings.Contains(f.Line.Line, "ssh-dss AAAA") && !namesAlgorithms {
 		all = append(all, refusal(false, "sshd does not accept DSA keys", "declare an Ed25519 key in its place"))
 	}
 
 	name := f.User.Name
-	if shell, _, err := srv.host.Tree().Follow(f.User.Shell); err == nil && !shell.Exists {
-		all = append(all, refusal(false, "sshd refuses "+name+", whose shell "+f.User.Shell+" does not exist", "install it, or declare the user with another shell"))
+	shell, _, err := srv.host.Tree().Follow(f.User.Shell)
+	if err == nil && !shell.Exists {
+		all = append(all, refusal(false, "sshd refuses "+name+", whose shell "+f.User.Shell+" does not exist",
+			"install it, or declare the user with another shell"))
 	}
-	if entry, err := srv.host.Shadow(name); err == nil && entry.Expired(time.Now()) {
+
+	entry, err := srv.host.Shadow(name)
+	if err == nil && entry.Expired(time.Now()) {
 		user := srv.host.DeclaredUser(name)
 		all = append(all, refusal(user != nil && user.Text("expires") != "", "the account "+name+" has expired",
 			"run chage -E -1 "+name+", or declare the key absent"))

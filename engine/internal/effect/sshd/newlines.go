@@ -28,7 +28,8 @@ func (srv *Server) PlaceOf(res *drift.Resource) func(text []byte) int {
 	return sshdconfig.EndOfGlobalSettings
 }
 
-// isMeantForAll reports whether nothing in the catalog puts a line of a resource into a Match block.
+// isMeantForAll reports whether nothing in the catalog puts a line of a resource into a
+// Match block.
 func (srv *Server) isMeantForAll(res *drift.Resource, line string) bool {
 	isPlaced := !declares.Part(res) || res.Text("after") != "" || res.Text("before") != ""
 	return !isPlaced && !isIndented(line) && !srv.followsMatch(res)

@@ -20,7 +20,10 @@ const reasonWidened = "list-extended"
 // files. The text is empty if there is no such reason. It quotes no value.
 func (srv *Server) Override(ctx context.Context, res *drift.Resource) drift.Reason {
 	p := declares.Path(res)
-	if !mayConfigure(p) || declares.Absent(res) || !declares.Part(res) && (!declares.Content(res) || srv.host.KeepsContent(res)) {
+	if !mayConfigure(p) || declares.Absent(res) {
+		return drift.Reason{}
+	}
+	if !declares.Part(res) && (!declares.Content(res) || srv.host.KeepsContent(res)) {
 		return drift.Reason{}
 	}
 
@@ -94,7 +97,9 @@ func summary(found []drift.Reason) drift.Reason {
 func isProblem(why drift.Reason) bool { return drift.IsProblemCode(why.Code) }
 
 // overrideOf judges a directive in one of a resource's own lines.
-func (srv *Server) overrideOf(s *plannedConfig, res *drift.Resource, own map[int]string, d sshdconfig.Directive) drift.Reason {
+func (srv *Server) overrideOf(
+	s *plannedConfig, res *drift.Resource, own map[int]string, d sshdconfig.Directive,
+) drift.Reason {
 	line := own[d.Line]
 	name := fmt.Sprint("line ", d.Line)
 	if len(res.Secrets) == 0 {
@@ -114,25 +119,33 @@ func (srv *Server) overrideOf(s *plannedConfig, res *drift.Resource, own map[int
 
 	switch {
 	case d.Rejected():
-		return reason(problem.Overridden, "sshd will not start, because %s is not allowed in the Match block at %s; move it above that line", name, d.Match)
+		return reason(problem.Overridden, "sshd will not start, because %s is not allowed in the Match block at %s; "+
+			"move it above that line", name, d.Match)
 	case lost && isDeclared(winner.Position):
-		return reason(problem.Overruled, "sshd ignores %s here, because %s sets another value that wins, as declared", name, winner.Position)
+		return reason(problem.Overruled, "sshd ignores %s here, because %s sets another value that wins, as declared",
+			name, winner.Position)
 	case lost && winner.File == "":
-		return reason(problem.Overridden, "sshd ignores %s here, because its command line sets another value; remove that option from %s or %s and restart sshd",
+		return reason(problem.Overridden, "sshd ignores %s here, because its command line sets another value; "+
+			"remove that option from %s or %s and restart sshd",
 			name, sshdDefaults, sshService)
 	case lost:
-		return reason(problem.Overridden, "sshd ignores %s here, because %s sets another value that wins; remove that line and reload sshd", name, winner.Position)
+		return reason(problem.Overridden, "sshd ignores %s here, because %s sets another value that wins; "+
+			"remove that line and reload sshd", name, winner.Position)
 	case isRestricted && d.Match.File != d.File && isInDropIn:
 		code := problem.Overridden
-		if owner := srv.host.Owner(d.Match.File); owner != nil && declares.Content(owner) {
+		owner := srv.host.Owner(d.Match.File)
+		if owner != nil && declares.Content(owner) {
 			code = problem.Overruled
 		}
-		return reason(code, "sshd includes this file only for the Match block at %s; move the Include line to the top and reload sshd", d.Match)
+		return reason(code, "sshd includes this file only for the Match block at %s; "+
+			"move the Include line to the top and reload sshd", d.Match)
 	case isRestricted && d.Match.File == d.File && own[d.Match.Line] == "" && srv.isMeantForAll(res, line):
-		return reason(problem.Overridden, "%s applies only to the Match block at %s; move it above the first Match line and reload sshd, or declare it indented if that is intended",
+		return reason(problem.Overridden, "%s applies only to the Match block at %s; "+
+			"move it above the first Match line and reload sshd, or declare it indented if that is intended",
 			name, d.Match)
 	case widened && wider.File != "":
-		return reason(reasonWidened, "sshd adds the undeclared values at %s to %s; remove or declare that line", wider.Position, name)
+		return reason(reasonWidened, "sshd adds the undeclared values at %s to %s; remove or declare that line",
+			wider.Position, name)
 	}
 	return drift.Reason{}
 }
@@ -142,7 +155,7 @@ func (srv *Server) declaresOptions() bool {
 	return slices.ContainsFunc(srv.host.Resources(), func(res *drift.Resource) bool {
 		p := declares.Path(res)
 		unit, _ := systemdpath.DefinitionAt(p) // any other path has no unit
-		if declares.Absent(res) || p != sshdDefaults && unit.Name != sshService {
+		if declares.Absent(res) || (p != sshdDefaults && unit.Name != sshService) {
 			return false
 		}
 		text, _ := srv.host.ReadSettings(p) // the resource reports it

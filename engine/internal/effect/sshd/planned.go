@@ -38,13 +38,18 @@ func mayConfigure(p string) bool { return strings.Contains(p, "ssh") }
 
 func (srv *Server) planConfig(ctx context.Context) *plannedConfig {
 	s := &plannedConfig{Directives: &sshdconfig.Directives{}, texts: map[string][]byte{}, real: map[string]string{}}
-	files := srv.plannedFiles(ctx, srv.host.Resources(), func(p, real string, text []byte) { s.real[p], s.texts[real] = real, text })
+	files := srv.plannedFiles(ctx, srv.host.Resources(), func(p, real string, text []byte) {
+		s.real[p] = real
+		s.texts[real] = text
+	})
+
 	options, err := srv.Options()
 	if err != nil {
 		s.err = err
 		return s
 	}
 	s.Directives, err = sshdconfig.LoadAll(files, options)
+
 	// OpenSSH 9.8, which has split off sshd-session, takes the first value.
 	session, _, unknown := srv.host.Tree().Exists("/usr/lib/openssh/sshd-session")
 	s.LastSourceLimitWins = !session
@@ -52,27 +57,37 @@ func (srv *Server) planConfig(ctx context.Context) *plannedConfig {
 	return s
 }
 
-// plannedFiles returns sshd's files as they will be when some resources are applied. It calls seen for each file that is read.
-func (srv *Server) plannedFiles(ctx context.Context, resources []*drift.Resource, seen func(p, real string, text []byte)) sshdconfig.Source {
+// plannedFiles returns sshd's files as they will be when some resources are applied. It calls seen
+// for each file that is read.
+func (srv *Server) plannedFiles(
+	ctx context.Context, resources []*drift.Resource, seen func(p, real string, text []byte),
+) sshdconfig.Source {
 	declared, paths := map[string][]*drift.Resource{}, []string{}
 	for _, res := range resources {
-		if p := declares.Path(res); mayConfigure(p) {
-			declared[srv.host.RealPath(p)], paths = append(declared[srv.host.RealPath(p)], res), append(paths, p)
+		p := declares.Path(res)
+		if mayConfigure(p) {
+			real := srv.host.RealPath(p)
+			declared[real] = append(declared[real], res)
+			paths = append(paths, p)
 		}
 	}
+
 	read := func(p string) (text []byte, err error) {
 		real := srv.host.RealPath(p)
-		if found, target, err := srv.host.Tree().Follow(p); err == nil && found.Exists && declared[real] == nil { // reading it reports the error
+		found, target, failure := srv.host.Tree().Follow(p) // reading it reports the error
+		if failure == nil && found.Exists && declared[real] == nil {
 			real = target
 		}
 		text, err = srv.plannedText(ctx, p, declared[real])
 		seen(p, real, text)
 		return text, err
 	}
+
 	glob := func(pattern string) ([]string, error) {
 		found, err := srv.host.Glob(pattern)
 		for _, p := range paths {
-			if matches, _ := path.Match(pattern, p); matches && path.Base(p)[0] != '.' {
+			matches, _ := path.Match(pattern, p)
+			if matches && path.Base(p)[0] != '.' {
 				found = append(found, p)
 			}
 		}
@@ -82,8 +97,8 @@ func (srv *Server) plannedFiles(ctx context.Context, resources []*drift.Resource
 	return sshdconfig.Source{Read: read, Glob: glob}
 }
 
-// plannedText returns the content of a file after its resources are applied, or nil if there will be none. A resource that cannot be
-// applied changes nothing, and reports that itself.
+// plannedText returns the content of a file after its resources are applied, or nil if there will
+// be none. A resource that cannot be applied changes nothing, and reports that itself.
 func (srv *Server) plannedText(ctx context.Context, p string, resources []*drift.Resource) ([]byte, error) {
 	text, err := srv.host.ReadSettings(p)
 	for _, res := range resources {
@@ -91,24 +106,29 @@ func (srv *Server) plannedText(ctx context.Context, p string, resources []*drift
 		case !declares.Part(res) && declares.Absent(res):
 			return nil, nil
 		case declares.Content(res) && !srv.host.KeepsContent(res):
-			if content, failure := srv.host.Content(ctx, res); failure == nil {
+			content, failure := srv.host.Content(ctx, res)
+			if failure == nil {
 				text, err = append([]byte{}, content...), nil
 			}
 		}
 	}
+
 	for _, res := range resources {
-		if !declares.Part(res) || text == nil && !srv.host.CreatesFile(res) {
+		if !declares.Part(res) || (text == nil && !srv.host.CreatesFile(res)) {
 			continue
 		}
 		entry, failure := srv.host.Part(ctx, res)
 		if failure != nil {
 			continue
 		}
+
 		edit := entry.Put
 		if declares.Absent(res) {
 			edit = entry.Remove
 		}
-		if edited, failure := edit(text); failure == nil {
+
+		edited, failure := edit(text)
+		if failure == nil {
 			text = edited
 		}
 	}

@@ -82,9 +82,11 @@ func (srv *Server) acceptedBy(l sshdconfig.Listener, f Key) drift.Reason {
 	case err != nil:
 		return reason(unverified, "gyrum cannot read the key files of %s, which may accept the key", sshd)
 	case p != "":
-		return reason("key-accepted", "%s still reads the key from %s; remove it there, for example with an absent line", sshd, p)
+		return reason("key-accepted", "%s still reads the key from %s; "+
+			"remove it there, for example with an absent line", sshd, p)
 	case !there.config.Always("authorizedkeyscommand", "none", "none"):
-		return reason(unverified, "%s has an AuthorizedKeysCommand, which may still supply the key; list it in that sshd's RevokedKeys file", sshd)
+		return reason(unverified, "%s has an AuthorizedKeysCommand, which may still supply the key; "+
+			"list it in that sshd's RevokedKeys file", sshd)
 	}
 	return drift.Reason{}
 }
@@ -116,7 +118,8 @@ func (srv *Server) ignoredBy(l sshdconfig.Listener, f Key) []drift.Reason {
 		case err != nil:
 			return []drift.Reason{reason(problem.Uncertain, "gyrum cannot read its key files")}
 		case p == "":
-			return []drift.Reason{refusal(false, "it reads "+there.Path, "restart it, or move the options of a wrapper script into the unit")}
+			remedy := "restart it, or move the options of a wrapper script into the unit"
+			return []drift.Reason{refusal(false, "it reads "+there.Path, remedy)}
 		}
 	}
 	return srv.whyIgnored(there)

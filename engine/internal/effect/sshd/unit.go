@@ -18,7 +18,8 @@ const program = "/usr/sbin/sshd"
 
 const sshService, sshSocket, sshdDefaults = "ssh.service", "ssh.socket", "/etc/default/ssh"
 
-// Options returns the command line options that ssh.service gives sshd. Without a unit that runs sshd, they are those of the init script.
+// Options returns the command line options that ssh.service gives sshd. Without a unit that runs
+// sshd, they are those of the init script.
 func (srv *Server) Options() (string, error) {
 	return srv.optionsIn(srv.disk())
 }

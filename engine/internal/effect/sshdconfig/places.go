@@ -5,10 +5,12 @@ import (
 	"strings"
 )
 
-// FirstDirective returns the first line of a text that is no comment, and its keyword in lower case.
+// FirstDirective returns the first line of a text that is no comment, and its keyword
+// in lower case.
 func FirstDirective(text string) (line, keyword string) {
 	for line := range strings.Lines(text) {
-		if keyword, _ := split(line); keyword != "" {
+		keyword, _ := split(line)
+		if keyword != "" {
 			return line, keyword
 		}
 	}
@@ -37,12 +39,15 @@ func offsetOf(text []byte, isWanted func(keyword string) bool) int {
 		if !isInBlock {
 			outside = at
 		}
-		if keyword, _ := split(string(line)); keyword != "" && isWanted(keyword) {
+
+		keyword, _ := split(string(line))
+		if keyword != "" && isWanted(keyword) {
 			return outside
 		}
 
 		marker := bytes.TrimLeft(line, "# \t")
-		isInBlock = bytes.HasPrefix(marker, []byte("BEGIN ")) || isInBlock && !bytes.HasPrefix(marker, []byte("END "))
+		staysInBlock := isInBlock && !bytes.HasPrefix(marker, []byte("END "))
+		isInBlock = bytes.HasPrefix(marker, []byte("BEGIN ")) || staysInBlock
 		at += len(line)
 	}
 	return at

@@ -12,7 +12,8 @@ func TestEndOfGlobalSettings(t *testing.T) {
 		"# BEGIN gyrum a\nK a\n# END gyrum a\n|Match User a\n",
 	} {
 		text := strings.Replace(marked, "|", "", 1)
-		if got := EndOfGlobalSettings([]byte(text)); got != strings.Index(marked, "|") {
+		got := EndOfGlobalSettings([]byte(text))
+		if got != strings.Index(marked, "|") {
 			t.Errorf("%q: got the offset %d", marked, got)
 		}
 	}

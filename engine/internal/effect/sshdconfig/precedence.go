@@ -128,7 +128,8 @@ func (d *Directives) Overriding(own Directive) (winner Directive, found bool) {
 // HoldsForAll reports whether a directive outside Match blocks has the same effect as another one.
 func (d *Directives) HoldsForAll(own Directive) bool {
 	return slices.ContainsFunc(d.All, func(other Directive) bool {
-		if other.criteria != "" || other.Keyword != own.Keyword || !slices.EqualFunc(other.Args, own.Args, sameArgument) {
+		if other.criteria != "" || other.Keyword != own.Keyword ||
+			!slices.EqualFunc(other.Args, own.Args, sameArgument) {
 			return false
 		}
 		_, lost := d.Overriding(other)

@@ -61,7 +61,7 @@ func (s syntax) misread(text, earlier []byte) []string {
 	return slices.Sorted(maps.Keys(all))
 }
 
-// fact says what a reader with the syntax does to some variables.
+// fact returns what a reader with the syntax does to some variables.
 func (s syntax) fact(names string) string {
 	switch s {
 	case literal:
@@ -73,7 +73,7 @@ func (s syntax) fact(names string) string {
 	return "gets a backslash from Compose before each backtick in " + names
 }
 
-// remedy says how the reader gets the declared values.
+// remedy returns how the reader gets the declared values.
 func (s syntax) remedy(file string) string {
 	if s == literal {
 		return "declare " + file + " as a file, with lines such as NAME=VALUE or NAME=${secret:NAME}"

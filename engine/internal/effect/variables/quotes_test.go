@@ -24,24 +24,32 @@ func TestWhichValuesAreMisread(t *testing.T) {
 		dotenv:    "TICK",
 		oldDotenv: "DOLLAR LAST RETURN TICK",
 	} {
-		if got := strings.Join(s.misread(content, nil), " "); got != want {
+		got := strings.Join(s.misread(content, nil), " ")
+		if got != want {
 			t.Errorf("syntax %d misreads %s, want %s", s, got, want)
 		}
-		if got := s.misread(content, content); len(got) > 0 {
-			t.Errorf("syntax %d: %v count as new", s, got)
+
+		asNew := s.misread(content, content)
+		if len(asNew) > 0 {
+			t.Errorf("syntax %d: %v count as new", s, asNew)
 		}
 	}
 }
 
 func TestAHandwrittenFileIsJudgedByItsOwnQuotes(t *testing.T) {
 	byHand := []byte("A=two words\nB='a`b'\nC=\"a`b\"\n")
-	if got := literal.misread(byHand, nil); !slices.Equal(got, []string{"B", "C"}) {
+	got := literal.misread(byHand, nil)
+	if !slices.Equal(got, []string{"B", "C"}) {
 		t.Errorf("literal: %v", got)
 	}
-	if got := dotenv.misread(byHand, nil); len(got) > 0 {
+
+	got = dotenv.misread(byHand, nil)
+	if len(got) > 0 {
 		t.Errorf("dotenv: %v", got)
 	}
-	if got := literal.misread([]byte("A=\"two words\"\n"), byHand); len(got) != 1 {
+
+	got = literal.misread([]byte("A=\"two words\"\n"), byHand)
+	if len(got) != 1 {
 		t.Errorf("new quotes around the same value: %v", got)
 	}
 }
@@ -62,7 +70,8 @@ func TestWhichSettingsGiveAFileToAContainer(t *testing.T) {
 		start + "docker run -v /e:/e --rm app --env-file /e":     nil,
 		start + "/usr/bin/node --env-file /e app.js":             nil,
 	} {
-		if got := ofSettings(nil, unitfile.Parse("/q/web.container", []byte(text))); !slices.Equal(got, want) {
+		got := ofSettings(nil, unitfile.Parse("/q/web.container", []byte(text)))
+		if !slices.Equal(got, want) {
 			t.Errorf("%q: got %v, want %v", text, got, want)
 		}
 	}

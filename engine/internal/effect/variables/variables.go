@@ -60,10 +60,12 @@ func LaterLine(h Host, res *drift.Resource) []drift.Reason {
 	switch {
 	case h.DeclaresLine(p, text, later+1):
 		code = problem.Overruled
-	case slices.ContainsFunc(lines, isSection), slices.ContainsFunc(lines[own+1:later], func(line string) bool { return mayUse(line, name) }):
+	case slices.ContainsFunc(lines, isSection),
+		slices.ContainsFunc(lines[own+1:later], func(line string) bool { return mayUse(line, name) }):
 		code = problem.Uncertain
 	}
-	warning := fmt.Sprintf("a later line assigns %s again, and the last assignment wins; remove line %d of %s", name, later+1, p)
+	warning := fmt.Sprintf("a later line assigns %s again, and the last assignment wins; remove line %d of %s",
+		name, later+1, p)
 	return []drift.Reason{{Code: code, Text: warning}}
 }
 
@@ -133,8 +135,10 @@ func LaterFile(h livestate.Host, res *drift.Resource) string {
 			continue
 		}
 		later := environmentFilesAfter(units().Find(service), declares.Path(res))
-		if file, name := firstReplaced(h, declares.Path(res), later); name != "" {
-			return service + " reads " + file + " later, which replaces " + name + "; remove it there, or declare that file"
+		file, name := firstReplaced(h, declares.Path(res), later)
+		if name != "" {
+			return service + " reads " + file + " later, which replaces " + name +
+				"; remove it there, or declare that file"
 		}
 	}
 	return ""

@@ -39,7 +39,7 @@ func StaysStopped(res *drift.Resource) bool {
 // KeepsDown reports whether a unit is declared stopped, masked or disabled.
 func KeepsDown(res *drift.Resource) bool {
 	enabled, isDeclared := Enabled(res)
-	return res.Text("state") == "stopped" || isDeclared && !enabled
+	return res.Text("state") == "stopped" || (isDeclared && !enabled)
 }
 
 // Enabled reports whether a unit is declared to start at boot, and whether it is declared either way.

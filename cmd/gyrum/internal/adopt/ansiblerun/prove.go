@@ -68,7 +68,8 @@ func (p *proof) apply(tracker *hostscan.Tracker, out *recording) error {
 		return err
 	}
 	var reports, messages bytes.Buffer
-	cmd := exec.Command(program, "apply", "--auto-confirm", "--undo-on=never", "--rename", "--output=json", "--catalog="+proofCatalog, "--host=copy", "--state-dir=/var/lib/gyrum/proof")
+	cmd := exec.Command(program, "apply", "--auto-confirm", "--undo-on=never", "--rename", "--output=json",
+		"--catalog="+proofCatalog, "--host=copy", "--state-dir=/var/lib/gyrum/proof")
 	for _, id := range p.Skip {
 		cmd.Args = append(cmd.Args, "--skip="+id)
 	}

@@ -66,7 +66,8 @@ func Init(dir, host, version string) (*Result, error) {
 	return result, result.create(root, files)
 }
 
-// Empty creates a catalog without hosts and roles. In a directory that has roles or settings, it only adds hosts/.
+// Empty creates a catalog without hosts and roles. In a directory that has roles or settings, it
+// only adds hosts/.
 func Empty(dir string) error {
 	if err := os.MkdirAll(filepath.Join(dir, hostsDir), 0o755); err != nil {
 		return err
@@ -84,7 +85,8 @@ func Empty(dir string) error {
 	return new(Result).create(root, files)
 }
 
-// Earlier releases wrote strictSetting, undoSetting and problemsSetting, which are now the defaults.
+// Earlier releases wrote strictSetting, undoSetting and problemsSetting, which are now
+// the defaults.
 const strictSetting = "# Refuse likely errors, such as a ${secret:NAME} that stays literal text.\nstrict: true\n"
 
 const undoSetting = "# Undo a change that locks you out or breaks a running service. " +

@@ -189,7 +189,7 @@ func (d *declarations) missingInputs(s reads.Service) map[services.Load][]string
 			load := loadOf(s, units[0], f.Path)
 			neverChanges := r.Enables("once") || isCommand(r)
 			reached := slices.ContainsFunc(units, func(unit *drift.Resource) bool { return d.reaches(r, unit) })
-			reached = reached || r.Text("path") == f.Path && isReloadedFor(units, f.Path)
+			reached = reached || (r.Text("path") == f.Path && isReloadedFor(units, f.Path))
 			hasContent := r.Content != nil || len(r.Secrets) > 0 || r.Type != "file"
 			if id := inputID(r); hasContent && !neverChanges && !reached && !slices.Contains(ids[load], id) {
 				ids[load] = append(ids[load], id)

@@ -162,7 +162,10 @@ func (c *Controller) finish(plan *jointPlan) error {
 	c.Bar.Pause()
 	results, codes := []result{}, map[int]bool{}
 	for _, h := range c.hosts {
-		r := result{Host: h.Name, ExitCode: c.exitCode(h), Output: []any{}, Messages: h.result.Stderr, Earlier: h.earlier()}
+		r := result{
+			Host: h.Name, ExitCode: c.exitCode(h), Output: []any{}, Messages: h.result.Stderr,
+			Earlier: h.earlier(),
+		}
 		r.KeptEdits = h.kept.IDs
 		if h.planned != nil {
 			r.Dropped, r.DroppedAccess = h.planned.Dropped, h.planned.DroppedAccess

@@ -120,7 +120,8 @@ type Controller struct {
 	printed []printedResult
 	// proving has for the destination of each new login after a change what precedes its question for a password.
 	proving sync.Map
-	// failsForProblems is set for a check and an apply, whose exit code counts the problems of the hosts.
+	// failsForProblems is set for a check and an apply, whose exit code counts the problems
+	// of the hosts.
 	failsForProblems bool
 	// halted stops a rollout whatever Rollout.MaxFailures allows.
 	halted atomic.Bool

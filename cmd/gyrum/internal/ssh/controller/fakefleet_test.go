@@ -100,7 +100,10 @@ func newFleet(t *testing.T, plugins *plugin.Store, names ...string) *fleet {
 	if len(names) == 0 {
 		names = []string{"a", "b"}
 	}
-	f := &fleet{t: t, plugins: plugins, names: names, hosts: map[string]*fakeHost{}, settings: "undo_on: lockout\n", home: t.TempDir()}
+	f := &fleet{
+		t: t, plugins: plugins, names: names, hosts: map[string]*fakeHost{},
+		settings: "undo_on: lockout\n", home: t.TempDir(),
+	}
 	for _, name := range names {
 		f.hosts[name] = newFakeHost(f, name)
 	}

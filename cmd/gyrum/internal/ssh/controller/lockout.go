@@ -125,9 +125,11 @@ func (c *Controller) undoLockout(h *host, run string) {
 	}
 }
 
-var errGoingDown = errors.New("a new login is untested, because the host is going down; once it is back, run the same command again")
+var errGoingDown = errors.New("a new login is untested, because the host is going down; " +
+	"once it is back, run the same command again")
 
-// isGoingDown asks through the open connection whether a scheduled shutdown explains a refused login.
+// isGoingDown asks through the open connection whether a scheduled shutdown explains a
+// refused login.
 func (c *Controller) isGoingDown(h *host, refusal error) bool {
 	if remote.FailureOf(refusal) != remote.AccountRefused {
 		return false

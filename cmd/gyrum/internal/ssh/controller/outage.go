@@ -7,7 +7,8 @@ import (
 	"gyrum.ai/cmd/gyrum/internal/change"
 )
 
-// outage returns the services that the host's change has brought down, if the policy concerns them. It may return nil.
+// outage returns the services that the host's change has brought down, if the policy concerns them.
+// It may return nil.
 func (o *outcome) outage() *change.Outage {
 	if o.recovery != nil {
 		return o.recovery.Outage

@@ -171,7 +171,8 @@ func (a *account) tellOfUndo() {
 	case h.fault != loginFailed:
 		a.tell("the undo failed")
 	case undo.isGoingDown:
-		a.tell("%s; the host is going down and refuses logins, so apply this change without a scheduled shutdown", outcome)
+		a.tell("%s; the host is going down and refuses logins, "+
+			"so apply this change without a scheduled shutdown", outcome)
 	case h.blamesCredentials():
 		a.tell("%s, and a new login fails in the same way; check your key or your agent, which may have expired or need a confirmation", outcome)
 	case undo.stillRefused != nil:

@@ -70,8 +70,8 @@ func (c *Controller) exitCode(h *host) int {
 	return h.result.Exit
 }
 
-// remainingProblems returns a sentence about the problems of the hosts that a rollout leaves without
-// drift, or "".
+// remainingProblems returns a sentence about the problems of the hosts that a rollout leaves
+// without drift, or "".
 func (c *Controller) remainingProblems() string {
 	var names []string
 	total := 0

@@ -216,8 +216,9 @@ func TestProblemsAreErrorsOnlyIfTheCatalogAsksForIt(t *testing.T) {
 			t.Errorf("a healthy host has %+v", s)
 		}
 		a.check("unloaded")
-		if s := a.State(time.Now()); s.IsError() || len(s.Problems) != 1 {
-			t.Errorf("the problem of a check is an error, and not a difference: %+v", s)
+		unloaded := a.State(time.Now())
+		if unloaded.IsError() || len(unloaded.Problems) != 1 {
+			t.Errorf("the problem of a check is an error, and not a difference: %+v", unloaded)
 		}
 		a.check("failed")
 		if s := a.State(time.Now()); s.IsError() != asks || len(s.Problems) != 1 {

@@ -34,7 +34,7 @@ type State struct {
 
 // IsError reports whether gyrum status must exit with 1. s may be nil.
 func (s *State) IsError() bool {
-	return s != nil && (s.Problem() != "" || s.FailOnProblems && slices.ContainsFunc(s.Problems, Problem.IsOfDoctor))
+	return s != nil && (s.Problem() != "" || (s.FailOnProblems && slices.ContainsFunc(s.Problems, Problem.IsOfDoctor)))
 }
 
 // Problem returns in a few words why the schedule does not vouch for the host, or "". s may be nil.

@@ -21,7 +21,8 @@ type CutRun struct {
 // interruptions returns a line for each interrupted run.
 func (st Status) interruptions() (lines []string) {
 	for _, run := range st.CutRuns {
-		open := slices.DeleteFunc(slices.Clone(st.Interrupted), func(i drift.Interrupted) bool { return i.RunID != run.ID })
+		isOfOtherRun := func(i drift.Interrupted) bool { return i.RunID != run.ID }
+		open := slices.DeleteFunc(slices.Clone(st.Interrupted), isOfOtherRun)
 		during := ""
 		if len(open) > 0 {
 			during = fmt.Sprintf(" during %s of %s", open[0].Verb, open[0].Resource)

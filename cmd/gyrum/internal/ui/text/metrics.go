@@ -15,7 +15,8 @@ func Metrics(st Status) string {
 		fmt.Fprintf(&b, "# HELP gyrum_%s %s\n# TYPE gyrum_%s gauge\ngyrum_%s %v\n", name, help, name, name, value)
 	}
 	metric("last_check_timestamp_seconds", "When the host was last compared with its catalog.", st.Check.At.Unix())
-	metric("last_check_exit_code", "Exit code of the last check: 0 in sync, 1 errors, 2 drift or problems.", st.ExitCode())
+	metric("last_check_exit_code", "Exit code of the last check: 0 in sync, 1 errors, 2 drift or problems.",
+		st.ExitCode())
 	if st.Apply != nil {
 		metric("last_apply_timestamp_seconds", "When gyrum last applied the catalog.", st.Apply.At.Unix())
 		metric("last_apply_exit_code", "Exit code of the last apply: 0 converged, 1 errors, 2 not converged.", st.Apply.ExitCode)

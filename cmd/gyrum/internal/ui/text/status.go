@@ -29,7 +29,8 @@ type Status struct {
 	Paused      *pause.Pause        `json:"paused,omitempty"`
 	Unconfirmed *undo.Pending       `json:"unconfirmed,omitempty"`
 	Updates     *drift.Updates      `json:"updates,omitempty"`
-	// CutRuns has the runs of Interrupted, and the last run if it was interrupted between two actions.
+	// CutRuns has the runs of Interrupted, and the last run if it was interrupted between
+	// two actions.
 	CutRuns []CutRun `json:"-"`
 	// UnfinishedPatch reports that the last patch failed or was interrupted.
 	UnfinishedPatch bool `json:"unfinished_patch,omitempty"`
@@ -50,7 +51,8 @@ type Status struct {
 // Outdated reports whether an undo, a cleanup or a killed run came after the last check.
 func (st Status) Outdated() bool {
 	isLater := func(run CutRun) bool { return st.Check.At.Before(run.Killed) }
-	return st.Apply != nil && st.Check.At.Before(st.Apply.At) || slices.ContainsFunc(st.CutRuns, isLater)
+	isAppliedLater := st.Apply != nil && st.Check.At.Before(st.Apply.At)
+	return isAppliedLater || slices.ContainsFunc(st.CutRuns, isLater)
 }
 
 // MayLack reports whether the host may still differ in a resource that a rollout was to change.

@@ -31,8 +31,8 @@ func (n Warnings) plus(more Warnings) Warnings {
 	return Warnings{Problems: n.Problems + more.Problems, Notes: n.Notes + more.Notes}
 }
 
-// unchanged returns the words for the resources that need no action. A host with a problem is not in
-// sync, so its summary does not have those words.
+// unchanged returns the words for the resources that need no action. A host with a problem is not
+// in sync, so its summary does not have those words.
 func (n Warnings) unchanged() string {
 	if n.Problems > 0 {
 		return "as declared"
