@@ -25,7 +25,7 @@ func TestMistakes(t *testing.T) {
 		job := ParseLine(text, User)
 		found := append(job.Mistakes(), job.IdleSteps()...)
 		if len(found) != min(1, len(want)) || !strings.Contains(fmt.Sprint(found), want) {
-			t.Errorf("%q: got %q, want %q", text, found, want)
+			t.Errorf("%q: got %+v, want %q", text, found, want)
 		}
 	}
 }
@@ -38,7 +38,7 @@ func FuzzMistakes(f *testing.F) {
 		job.Mistakes()
 		escaped := Line{Kind: Job, Schedule: "@daily", Command: Escape(text) + ";"}
 		if found := escaped.Mistakes(); len(found) > 0 {
-			t.Errorf("%q: %q", escaped.Command, found)
+			t.Errorf("%q: %+v", escaped.Command, found)
 		}
 	})
 }

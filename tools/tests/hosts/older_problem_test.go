@@ -72,6 +72,11 @@ func TestAnOlderProblemStopsNothing(t *testing.T) {
 	controller.put("hosts/t.yaml", record+`  "*": all that a rebuild loses`)
 	controller.operator(2, "gyrum ssh check")
 	controller.put("hosts/t.yaml", record+"  "+id+": the provider decides")
-	controller.operator(0, "gyrum ssh check --save", "accepted: the provider decides")
+	controller.operator(0, "gyrum ssh check", "accepted: the provider decides")
 	controller.operator(0, "gyrum ssh apply --auto-confirm && gyrum ssh status", "is in sync")
+
+	// An apply without changes brings the status up to date in the other direction too.
+	controller.logInAs("nopw@" + m.Address())
+	controller.operator(2, "gyrum ssh apply --auto-confirm")
+	isNotInSync(controller.operator(2, "gyrum ssh status"))
 }

@@ -145,9 +145,16 @@ func (s *Survey) commandLines() map[string][]string {
 // pathsInUnit returns the paths in the command line of a service, and its environment files.
 func pathsInUnit(unitFile []byte) (paths []string) {
 	settings := unitfile.Parse("", unitFile)
-	for _, word := range slices.Concat(settings.Words("Service", "ExecStart"), settings.Words("Service", "EnvironmentFile")) {
+	words := slices.Concat(settings.Words("Service", "ExecStart"), settings.Words("Service", "EnvironmentFile"))
+
+	endsWord := func(r rune) bool { return strings.ContainsRune(" \t;&|()<'\"", r) }
+	for _, script := range settings.Words("Service", "ExecStart") { // such as that of sh -c
+		words = append(words, strings.FieldsFunc(script, endsWord)...)
+	}
+
+	for _, word := range words {
 		word = strings.TrimLeft(word[strings.LastIndexByte(word, '=')+1:], "@-:+!")
-		if path.IsAbs(word) {
+		if path.IsAbs(word) && !slices.Contains(paths, path.Clean(word)) {
 			paths = append(paths, path.Clean(word))
 		}
 	}

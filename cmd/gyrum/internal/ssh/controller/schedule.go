@@ -12,7 +12,7 @@ import (
 
 // applyWithoutChanges applies the empty plan of each host that checks itself. Otherwise such a host would keep checking an earlier
 // catalog, for example one that lacks a manual edit which has since been adopted. It does the same for a host that must record what
-// it may prune later, or that is rolled back to this checkout.
+// it may prune later, whose status has other problems, or that is rolled back to this checkout.
 func (c *Controller) applyWithoutChanges(plan *jointPlan, q change.Request, r Rollout) {
 	if q.Kind != change.Apply {
 		return
@@ -54,7 +54,7 @@ func (c *Controller) applyWithoutChanges(plan *jointPlan, q change.Request, r Ro
 		}
 		consequence := "the scheduled check may still use an earlier catalog: "
 		if !h.schedule.IsSet() {
-			consequence = "a later apply may not prune what this catalog declares: "
+			consequence = "the host's records lack this catalog, so its status may be old, and a later apply may not prune: "
 		}
 		h.result = &remote.Reply{Exit: reply.Exit, Stderr: consequence + strings.TrimSpace(reply.Stderr)}
 		c.printResult(h)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -18,6 +19,7 @@ import (
 	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/plan"
+	"gyrum.ai/engine/status"
 	"gyrum.ai/engine/updates"
 	"gyrum.ai/internal/leftover"
 )
@@ -81,6 +83,20 @@ func (s *Session) SetDiffs(ctx context.Context, e *engine.Engine, report *drift.
 // SetLeftovers hands what the catalog no longer declares to the controller, which prints it once for all its hosts.
 func (s *Session) SetLeftovers(left leftover.Report) {
 	s.reply.Dropped, s.reply.AllStay, s.reply.DroppedAccess = left.Dropped, left.AllStay, left.Access
+	if s.reply.Plan != nil && len(s.reply.Changes) == 0 && s.statusHasOtherProblems() {
+		s.reply.NeedsRecord = true
+	}
+}
+
+// statusHasOtherProblems reports whether the stored status contradicts the problems of the plan.
+func (s *Session) statusHasOtherProblems() bool {
+	stored, err := status.Read(local.FS(), s.Request.StateDir)
+	if err != nil {
+		return false // gyrum status reports that
+	}
+
+	now := status.Status{Differences: status.After(nil, s.reply.Plan), DroppedAccess: s.reply.DroppedAccess}
+	return !slices.Equal(stored.Problems(text.EndingCommand), now.Problems(text.EndingCommand))
 }
 
 // machineIdentity is the same for all logins to one running system. The machine ID would not do: clones share it.

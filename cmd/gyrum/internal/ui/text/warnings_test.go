@@ -75,3 +75,23 @@ func TestOnlyFactsAreProblemsOfTheStatus(t *testing.T) {
 		t.Errorf("an alert would have a line of the file: %v", got)
 	}
 }
+
+func TestAnApplyPrintsTheProblemThatItsPlanHasPredicted(t *testing.T) {
+	file := drift.ResourceRef{Type: "file", ID: "file:/a"}
+	predicted := drift.Reason{Code: "overridden", Text: "another file wins"}
+	executed := &drift.Report{Items: []drift.Item{{
+		Resource: file, Severity: drift.SeverityDrift, Action: drift.Action{Verb: drift.Write},
+		Warnings: []drift.Reason{predicted}, Result: &drift.Result{Status: drift.Applied},
+	}}}
+
+	found := predicted
+	found.Problem = true
+	after := &drift.Report{Items: []drift.Item{
+		{Resource: file, Severity: drift.SeverityWarn, Action: drift.Action{Verb: drift.Noop}, Reason: found},
+	}}
+
+	got := Style{}.Aftermath(executed, after, Options{IsApply: true, PlanWasShown: true})
+	if !strings.Contains(got, "problem: another file wins") || !strings.Contains(got, "problem:overridden:file:/a") {
+		t.Errorf("the problem or its id is missing:\n%s", got)
+	}
+}
