@@ -3,6 +3,8 @@ package hosts
 import (
 	"encoding/json"
 	"maps"
+	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -172,4 +174,15 @@ func TestEachProblemSendsAnAlertAndCanBeEnded(t *testing.T) {
 	if kinds := slices.Sorted(maps.Keys(seen)); !slices.Equal(kinds, want) {
 		t.Errorf("the test has caused %v, want %v", kinds, want)
 	}
+}
+
+// acceptDroppedAccess is for a test whose cases replace each other's accounts, keys or grants, and
+// that is not about what these leave behind.
+func (m *managed) acceptDroppedAccess() {
+	m.t.Helper()
+	record, err := os.ReadFile(filepath.Join(m.catalog, "hosts/t.yaml"))
+	if err != nil {
+		m.t.Fatal(err)
+	}
+	m.put("hosts/t.yaml", string(record)+"\naccepted_differences: {'problem:dropped-access:*': an earlier case has left it}\n")
 }
