@@ -69,7 +69,9 @@ func (s adoptedSetting) edit() string {
 	if s.secret != "" {
 		return fmt.Sprintf("echo '%s' | gyrum secret set secrets/old/%s.age", s.content, s.secret)
 	}
-	return fmt.Sprintf("sed -i 's/%s/%s/g' $(grep -rlF -e '%[1]s' host-roles)", s.old, s.new)
+
+	// The answer to debconf keeps its value, because the installed package would not read a new one.
+	return fmt.Sprintf("sed -i '/value: /!s/%s/%s/g' $(grep -rlF -e '%[1]s' host-roles)", s.old, s.new)
 }
 
 // expect asserts that the service answers with a value. Services finish a reload in the background.

@@ -30,16 +30,19 @@ func TestCommandsAsInputs(t *testing.T) {
 	m.exits(0, m.gyrum("apply", rerun, "--confirm-plan", m.check(rerun).last().PlanHash).result)
 	m.prints(loaded, "3 3 3")
 
-	for _, c := range []struct{ then, flag, before, after string }{
-		{"kill -KILL $PPID", "--only=t", "3 3 3", "4 4 4"},
-		{"false", "--only=t", "4 4 4", "5 5 5"},
-		{"true", "--only=command:build", "5 5 5", "6 6 6"},
+	for _, c := range []struct {
+		then, flag, before, after string
+		code                      int
+	}{
+		{"kill -KILL $PPID", "--only=t", "3 3 3", "4 4 4", 2},
+		{"false", "--only=t", "4 4 4", "5 5 5", 2},
+		{"true", "--only=command:build", "5 5 5", "6 6 6", 0},
 	} {
 		m.Write("/srv/then", c.then)
 		m.Run(command("apply", "--auto-confirm", rerun, c.flag)...)
 		m.prints(loaded, c.before)
 		m.exits(2, m.check().result, `"stale"`, `"outdated"`, `"inputs-changed"`)
-		m.exits(0, m.apply().result)
+		m.exits(c.code, m.apply().result)
 		if left := m.check().last().Items; c.then == "true" && len(left) > 0 || c.then != "true" && (len(left) != 1 || left[0].Reason.Code != "run-unfinished") {
 			t.Errorf("only a command that did not succeed may leave a warning, but %q leaves %+v", c.then, left)
 		}

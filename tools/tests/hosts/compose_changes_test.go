@@ -148,13 +148,13 @@ func (m *managed) composeHasTheLastWord() {
 	const apply, warning = "apply --auto-confirm", "the volume media_data was redefined"
 	m.inCatalog(2, "patch --images --dry-run") // it points the tag back
 	m.replace(mediaFile, "/srv/old}\n", "/srv/new}\nnetworks: {default: {ipam: {config: [{subnet: 172.29.7.0/24}]}}}\n")
-	out := m.inCatalog(0, apply, warning, "docker volume rm media_data")
+	out := m.inCatalog(2, apply, "problems remain", warning, "docker volume rm media_data")
 	hasNewNetwork := strings.Contains(m.Shell("docker network inspect media_default"), "172.29.7.0")
 	if hasNewNetwork == strings.Contains(out, "the network media_default was redefined") {
 		m.t.Errorf("the network is new: %t, but the apply says: %s", hasNewNetwork, out)
 	}
 	m.answers("curl -sS 127.0.0.1:8080", "1")
-	m.inCatalog(0, "check", warning)
+	m.inCatalog(2, "check", warning, "problem:old-definition:compose:/opt/media")
 	m.Shell(mediaCompose + "down; docker volume rm media_data")
 
 	m.replace(mediaFile, "    labels:", "    profiles: [metrics]\n    labels:")

@@ -24,6 +24,7 @@ var askingPackage = realhost.Deb{
 func TestDebconfAndACLs(t *testing.T) {
 	t.Parallel()
 	m := bootInstalled(t, "acl")
+	m.acceptDroppedAccess()
 	t.Run("debconf", func(t *testing.T) { m.in(t).answersQuestions() })
 	t.Run("acl", func(t *testing.T) { m.in(t).grantsByACL() })
 	t.Run("adopt", func(t *testing.T) { m.in(t).adoptsAnswersAndACLs() })

@@ -52,6 +52,7 @@ func TestAnUndoDoesNotLockOut(t *testing.T) {
 	})
 	host.sshCase("it would remove the account, and restores root's login", func(m *managed) {
 		m.logInAs("root@t")
+		m.acceptDroppedAccess()
 		m.resources("- {type: user, name: admin, home: /home/admin, create_home: true}\n" + laptopKey("admin") +
 			fmt.Sprintf(sudoRule, "admin") + fileWith(sshdDropIn, "PermitRootLogin no") +
 			`- {type: systemd_unit, name: ssh.service, state: started, reload_on: ["file:` + sshdDropIn + `"]}`)

@@ -29,7 +29,7 @@ func TestDeletingAnEntryRemovesIt(t *testing.T) {
 	m.resources(site("old") + nginx + bob + eve + eveKey)
 	m.operator(0, "gyrum ssh apply --auto-confirm")
 	m.resources(site("old") + nginx + eve + eveKey)
-	m.operator(0, "gyrum ssh check", "ssh_key:nopw#bob is no longer in the catalog, but still works on t; to revoke it, run gyrum ssh cleanup")
+	m.operator(2, "gyrum ssh check", "ssh_key:nopw#bob is no longer in the catalog, but still works on t; to revoke it, run gyrum ssh cleanup")
 
 	m.put("catalog.yaml", "strict: true\nundo_on: outage\nprune: true\n")
 	m.resources(site("old") + nginx + bob + eve + eveKey)

@@ -63,14 +63,14 @@ func (m *managed) reloadNginx(header string) {
 
 func undoWithoutALoad(m *managed) {
 	m.resources(nginxHeader("one"))
-	m.says(0, sshApply+" -q", nginxLacks)
-	m.says(0, "gyrum ssh check -q", nginxLacks, "1 in sync, 1 problem", "t in sync, 1 problem")
+	m.says(2, sshApply+" -q", nginxLacks)
+	m.saysNot(m.says(2, "gyrum ssh check -q", nginxLacks, "differs, 1 problem"), "in sync")
 	m.reloadNginx("one")
 
 	m.resources(nginxHeader("two"))
-	m.says(0, sshApply)
+	m.says(2, sshApply, nginxLacks)
 	m.saysNot(m.says(0, sshUndo), "nginx.service") // it has never loaded the second value
-	m.says(0, sshApply)
+	m.says(2, sshApply, nginxLacks)
 	m.reloadNginx("two")
 	m.saysNot(m.says(0, sshUndo, nginxWillLack, nginxLacks), "reload_on")
 
@@ -95,7 +95,7 @@ func skipALoad(m *managed) {
 	declare("1")
 	m.converge()
 	declare("2")
-	m.says(0, sshApply+" --skip systemd_unit", "nothing in this run makes reader.service load", "reader.service has not loaded the change of /srv/reader.ini")
+	m.says(2, sshApply+" --skip systemd_unit", "nothing in this run makes reader.service load", "reader.service has not loaded the change of /srv/reader.ini")
 	if o := m.check("--only", "line"); o.drifted() != "warn: noop line:/srv/reader.ini#a" {
 		m.t.Errorf("the warning is not at the line that has changed: %s", o)
 	}
@@ -124,7 +124,7 @@ func undoATable(m *managed) {
 	}
 
 	m.resources(table("skipped") + step)
-	m.saysNot(m.says(0, sshApply+" --skip command", "nothing in this run compiles", "transport was not compiled"), "declare the command", "declare that command")
+	m.saysNot(m.says(2, sshApply+" --skip command", "nothing in this run compiles", "transport was not compiled"), "declare the command", "declare that command")
 	m.converge()
 
 	// gyrum does not know what else this command does.

@@ -60,6 +60,7 @@ func TestSSHDKeywordsWhoseFirstValueDoesNotWin(t *testing.T) {
 func TestKeysAreWhereSSHDReadsThem(t *testing.T) {
 	t.Parallel()
 	host := bootInstalled(t, "openssh-server")
+	host.acceptDroppedAccess()
 	key := host.Shell("ssh-keygen -q -t ed25519 -N '' -C test -f /root/key; cat /root/key.pub")
 	configure := func(m *managed, settings string) {
 		m.Write("/etc/ssh/sshd_config.d/test.conf", settings+"\n")
