@@ -245,7 +245,9 @@ func TestAConvertedRoleRendersTheSame(t *testing.T) {
 			role += optionals
 			g.files["host-roles/r/files/functions.tmpl"] = functions
 			g.files["host-roles/r.yaml"] = role
-			g.files["catalog.yaml"] = asJSON(object{"groups": []any{object{"where": object{"site": "fra"}, "values": object{"r": g.set(false)}}}})
+			groups := []any{object{"where": object{"site": "fra"}, "values": object{"r": g.set(false)}}}
+			// Some values look like placeholders, and must stay literal text in both languages.
+			g.files["catalog.yaml"] = asJSON(object{"strict": false, "groups": groups})
 			for i := range 4 {
 				name, labels := fmt.Sprint("h", i), object{"rack": fmt.Sprint(i)}
 				if i > 0 {

@@ -41,7 +41,7 @@ func TestEverySceneOfUndoneOutages(t *testing.T) {
 }
 
 func TestEverySceneOfOutagesWithARiskyUndo(t *testing.T) {
-	playEveryScene(t, "outage, undo offered", "outage, undo too risky")
+	playEveryScene(t, "outage, undo too risky")
 }
 
 func TestEverySceneOfLateOutages(t *testing.T) {

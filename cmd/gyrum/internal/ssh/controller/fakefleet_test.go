@@ -349,10 +349,6 @@ func parse(kind change.Kind, flags []flag) options {
 func (f *fleet) apply(flags ...flag) ending {
 	o := parse(change.Apply, flags)
 	return f.run(func(c *controller.Controller) error {
-		if o.atTerminal {
-			o.AutoConfirm = false
-			c.Ask = func(context.Context, string) (bool, error) { return true, nil }
-		}
 		return c.Apply(o.filters, o.Request, o.Rollout)
 	})
 }

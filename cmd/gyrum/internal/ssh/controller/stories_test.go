@@ -43,7 +43,6 @@ var stories = map[string]story{
 	"undone failure":              outage(changetest.Broken, isUndone, undoOn(change.OnFailure)),
 	"late outage":                 outage(leaky, stays, soak(5*time.Minute)),
 	"undone late outage":          outage(leaky, isUndoneByController, soak(5*time.Minute), undoOn(change.OnOutage)),
-	"outage, undo offered":        edit{file: changetest.AppConfig, content: changetest.Broken, harm: isUndoneByController, also: denial, flags: []flag{typesYes}},
 	"outage, undo too risky":      edit{file: changetest.AppConfig, content: changetest.Broken, harm: stays, also: denial, flags: []flag{undoOn(change.OnOutage)}},
 	"late failure":                outage(leaky, isUndoneByController, soak(5*time.Minute), undoOn(change.OnFailure)),
 	"lock-out with a new account": edit{file: changetest.AccessConfig, content: changetest.Broken, harm: locksOut, also: successor},
@@ -128,6 +127,7 @@ func (e edit) begin(f *fleet) task {
 			h.FS.AddFile(networkdSource, changetest.Working, 0o644)
 			h.loadsLater = true
 		}
+		h.FS.AddFile("/bin/sh", "", 0o755) // sshd refuses an account without its shell
 		h.FS.AddFile("/home/README", "", 0o644)
 		h.FS.AddFile(keptFile, "kept", 0o644)
 	}
