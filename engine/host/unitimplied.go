@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"gyrum.ai/engine/drift"
-	"gyrum.ai/internal/services"
 )
 
 // addImplied adds to the state of a unit the files that it reads without listing them.
@@ -17,7 +16,7 @@ func (r *Reader) addImplied(ctx context.Context, unit *drift.Resource, s *UnitSt
 		}
 
 		all, due := &s.ImpliedRestarts, &stale
-		if in.Load == services.Reload {
+		if in.Reloads() {
 			all, due = &s.ImpliedReloads, &outdated
 		}
 		*all = append(*all, in.Path)

@@ -93,6 +93,8 @@ const (
 	MostRenewals = 5
 	// LongestProbeInterval is the longest interval of a container's health check whose first result is waited for.
 	LongestProbeInterval = 5 * time.Minute
+	// LongestWithoutWorker is how long nginx may lack a worker, as it does when it has just started.
+	LongestWithoutWorker = time.Second
 	// LeftoverAfter is the time after which an undeclared container that has failed counts as abandoned.
 	LeftoverAfter = 7 * 24 * time.Hour
 )

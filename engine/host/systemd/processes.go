@@ -6,13 +6,12 @@ import (
 	"time"
 
 	"github.com/godbus/dbus/v5"
+
+	"gyrum.ai/internal/verdict"
 )
 
 // noWorkers takes the place of the SubState of a service whose nginx has no worker.
 const noWorkers = "no-workers"
-
-// workerPatience is how long nginx may be without a worker, as it is when it has just started.
-const workerPatience = time.Second
 
 // LacksWorkers reports whether a running service is an nginx that serves nothing. systemd calls it
 // active, and its master keeps the ports open.
@@ -22,7 +21,8 @@ func LacksWorkers(ctx context.Context, p Properties) bool {
 	}
 
 	master := fmt.Sprint(p.MainPID)
-	for end := time.Now().Add(workerPatience); isIdleMaster(master); Sleep(ctx, nginxStep) {
+	end := time.Now().Add(verdict.LongestWithoutWorker)
+	for ; isIdleMaster(master); Sleep(ctx, nginxStep) {
 		if ctx.Err() != nil || time.Now().After(end) {
 			return true
 		}
