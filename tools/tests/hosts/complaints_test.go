@@ -9,11 +9,17 @@ import (
 // appliesWithWarning applies resources, and asserts that the summary and a later check have some texts, although both exit 0.
 func (m *managed) appliesWithWarning(resources string, texts ...string) {
 	m.t.Helper()
+	m.appliesWithCode(0, resources, texts...)
+}
+
+// appliesWithCode is appliesWithWarning for any exit code.
+func (m *managed) appliesWithCode(code int, resources string, texts ...string) {
+	m.t.Helper()
 	m.resources(resources)
-	if r := m.Run(command("apply", "--auto-confirm")...); r.Code != 0 || !strings.Contains(r.Stdout, texts[0]) {
+	if r := m.Run(command("apply", "--auto-confirm")...); r.Code != code || !strings.Contains(r.Stdout, texts[0]) {
 		m.t.Errorf("the apply does not warn of %q: %s", texts[0], r)
 	}
-	expectReport(m.t, "the check", m.check(), 0, texts...)
+	expectReport(m.t, "the check", m.check(), code, texts...)
 }
 
 func declaredFile(path, content, more string) string {
@@ -137,14 +143,14 @@ func warnOfIgnoredKeys(t *testing.T, m *managed) {
 	m.Shell("systemctl stop cron") // a running service would have to load its drop-in
 	defer m.Shell("systemctl start cron")
 	m.Write("/etc/systemd/system/cron.service.d/t.conf", "[Service]\n")
-	m.appliesWithWarning(files("failure", "failur", "Nice", "Nise", "MaxUse", "MaxUsage", "IPC=no", "IPC=nope", "TasksMax", "TaskMax", "0755", "0799", "NOFILE", "NoFile",
+	m.appliesWithCode(2, files("failure", "failur", "Nice", "Nise", "MaxUse", "MaxUsage", "IPC=no", "IPC=nope", "TasksMax", "TaskMax", "0755", "0799", "NOFILE", "NoFile",
 		"swappiness", "swapiness"),
 		"on-failur", "Nise", "SystemMaxUsage", "nope", "DefaultTaskMax", "0799", "LimitNoFile", "vm.swapiness")
 	m.Shell("echo '# an edit' >>/etc/systemd/system/cron.service.d/t.conf")
-	expectReport(t, "after an edit of another line", m.check(), 0, "Unknown key")
+	expectReport(t, "after an edit of another line", m.check(), 2, "Unknown key")
 	m.Shell("sed -i /LimitNoFile/d /etc/systemd/system/cron.service.d/t.conf")
 	m.resources(files())
-	expectReport(t, "the corrected files", m.apply(), 0, "systemd-journald.service has not loaded")
+	expectReport(t, "the corrected files", m.apply(), 2, "systemd-journald.service has not loaded")
 	m.Shell("systemctl try-restart systemd-journald systemd-logind")
 	m.converge()
 	m.Shell("test ! -e /var/lib/gyrum/complaints.json")
@@ -186,7 +192,7 @@ func nameUnitsThatCannotRun(t *testing.T, m *managed) {
 	m.converge()
 	m.prints(start, "own\ndynamic\nroot")
 
-	m.appliesWithWarning(catalog("0640", "0600"), "own.service cannot read its input /srv/own/conf as own", "dynamic.service cannot read")
+	m.appliesWithCode(2, catalog("0640", "0600"), "own.service cannot read its input /srv/own/conf as own", "dynamic.service cannot read")
 	m.prints(start, "root")
 	m.Shell("setfacl -m g:team:r /srv/own/conf")
 	if o := m.check(); strings.Contains(o.result.Stdout, "cannot-run") {
@@ -194,12 +200,12 @@ func nameUnitsThatCannotRun(t *testing.T, m *managed) {
 	}
 	m.prints(start+"; setfacl -b /srv/own/conf", "own\ndynamic\nroot")
 
-	m.appliesWithWarning(catalog(`own, mode: "0755"`, `own, mode: "0700"`), "own.service cannot run its program /srv/own/run as own: /srv/own has the mode 0700")
+	m.appliesWithCode(2, catalog(`own, mode: "0755"`, `own, mode: "0700"`), "own.service cannot run its program /srv/own/run as own: /srv/own has the mode 0700")
 	if o := m.check(); strings.Contains(o.result.Stdout, "root.service cannot") {
 		t.Errorf("a service that runs as root: %s", o)
 	}
 	m.prints(start, "root")
-	m.appliesWithWarning(catalog("=/srv/own/run", "=/srv/own/rnu"), "root.service cannot run its program /srv/own/rnu, which does not exist")
+	m.appliesWithCode(2, catalog("=/srv/own/run", "=/srv/own/rnu"), "root.service cannot run its program /srv/own/rnu, which does not exist")
 	m.resources(catalog())
 	m.converge()
 }

@@ -19,6 +19,11 @@ func fileWith(path, content string) string {
 	return fmt.Sprintf("- {type: file, path: %s, content: %q}\n", path, content+"\n")
 }
 
+// keysRemovedFirst empties the only file of keys. The command keeps that from being the last step.
+const keysRemovedFirst = `- {type: file, path: /etc/ssh/keys, content: "# nobody\n"}
+	- {type: command, id: "command:next", run: "true", run_on: ["file:/etc/ssh/keys"]}
+	`
+
 // startApply starts an apply from outside. The process id of the controller, which leads a process group, is in /home/op/pid.
 func (o outside) startApply(resources string) *realhost.Process {
 	o.resources(resources)
@@ -68,7 +73,7 @@ func TestTheLoginIsProved(t *testing.T) {
 		}},
 		{name: "a crash after the keys are gone leaves the timer", protected: true, run: func(o outside) {
 			o.Shell("rm -f /run/waits")
-			controller := o.startApply(fileWith("/etc/ssh/keys", "# nobody") +
+			controller := o.startApply(keysRemovedFirst +
 				`- {type: command, id: "command:wait", run: "touch /run/waits; sleep infinity", creates: /run/waits}`)
 			o.await("test -e /run/waits")
 			o.Shell("kill -9 -$(cat /home/op/pid); systemctl kill --signal=KILL 'gyrum-ssh-*.scope'")
@@ -119,7 +124,8 @@ func TestTheLoginIsProved(t *testing.T) {
 				o.prints("ls "+sshdDropIn, "")
 			}
 			o.isSilent(fileWith(sshdDropIn, "AllowUsers nopw@192.0.2.2")) // gyrum warns if the test did not take place
-			o.applies(0, fileWith(sshdDropIn, "ListenAddress 192.0.2.1"), "only if that address exists when it starts", "ip_nonlocal_bind")
+			o.applies(2, fileWith(sshdDropIn, "ListenAddress 192.0.2.1"), "ssh.service has not loaded",
+				"only if that address exists when it starts", "ip_nonlocal_bind")
 			o.Shell("systemctl restart ssh")
 			o.isRestored()
 		}},
@@ -132,8 +138,8 @@ func TestTheLoginIsProved(t *testing.T) {
 			`, o.Shell("cat /root/key"))
 			closing := fileWith(sshdDropIn, "PermitRootLogin no")
 			o.applies(1, admin+closing, "as admin", undoneAtOnce) // without sudo
-			o.applies(0, admin+closing+`- {type: file, path: /etc/sudoers.d/z, mode: "0440", content: "admin ALL=NOPASSWD: ALL\n"}`,
-				"root can no longer log in, and admin can", "ssh: admin@192.0.2.1")
+			o.applies(2, admin+closing+`- {type: file, path: /etc/sudoers.d/z, mode: "0440", content: "admin ALL=NOPASSWD: ALL\n"}`,
+				"root can no longer log in, and admin can", "ssh: admin@192.0.2.1", "ssh.service has not loaded")
 			o.Shell("systemctl restart ssh")
 			o.operator(255, "ssh -S none root@192.0.2.1 true")
 			o.operator(0, "ssh -S none "+patiently+"admin@192.0.2.1 sudo -n true")
@@ -165,7 +171,7 @@ func TestTheLoginIsProved(t *testing.T) {
 			o.prints("ls /etc/sudoers.d/long; systemctl is-active gyrum-undo.service", "/etc/sudoers.d/long\ninactive")
 		}},
 		{name: "the timer undoes a removed key without the controller", protected: true, inFull: true, run: func(o outside) {
-			o.abandons(fileWith("/etc/ssh/keys", "# nobody"))
+			o.abandons(keysRemovedFirst)
 			o.operator(255, newLogin+"22 true")
 			o.isUndoneByTimer()
 			o.operator(0, "gyrum ssh history", "the host has undone it")

@@ -31,6 +31,12 @@ func (o outside) operator(code int, script string, parts ...string) string {
 	return out
 }
 
+// logInAs also accepts the keys and accounts of the earlier cases, which stay on the shared host.
+func (o outside) logInAs(destination string) {
+	o.managed.logInAs(destination)
+	o.acceptDroppedAccess()
+}
+
 const newLogin = "ssh -S none -o HostKeyAlias=192.0.2.1 nopw@192.0.2.1 -p "
 
 // patiently is the option of ssh for a login that has to work. The operator's own limit is short, because a lock-out waits for it.
@@ -229,7 +235,7 @@ func TestNoLockouts(t *testing.T) {
 			o.applies(1, "- {type: line, path: /etc/ssh/sshd_config, key: typo, line: PermitRootLogin never}", "sshd would not start")
 			o.Shell("cmp /root/sshd_config /etc/ssh/sshd_config; printf 'One x\\nTwo x\\n' >" + portFile)
 			o.resources("- {type: file, path: " + portFile + ", content: Two x}") // it was broken before
-			expectReport(o.t, "a change of a broken file", o.apply(), 0, "the test failed before this change too", "ssh.service has not loaded")
+			expectReport(o.t, "a change of a broken file", o.apply(), 2, "the test failed before this change too", "ssh.service has not loaded")
 			o.Shell("rm " + portFile)
 			o.applies(1, `- {type: file, path: /etc/default/ssh, content: "SSHD_OPTS=-Z\n"}
 			- {type: systemd_unit, name: ssh.service, state: started, restart_on: ["file:/etc/default/ssh"]}`, "was undone")
@@ -281,7 +287,7 @@ func TestNoLockouts(t *testing.T) {
 		{name: "nftables.service would close the port at the next boot", variantOf: lockoutAtNextStart, run: outside.bootFirewall},
 		{name: "sshd's next start would lock out", variantOf: lockoutAtNextStart, run: func(o outside) {
 			const allow = `- {type: file, path: ` + portFile + `, content: "AllowUsers %s\n"}`
-			o.applies(0, fmt.Sprintf(allow, "nopw"))
+			o.applies(2, fmt.Sprintf(allow, "nopw"), "new login works", "ssh.service has not loaded")
 			o.applies(1, fmt.Sprintf(allow, "op"), "a test against it failed", "To undo: gyrum ssh undo t --rollout")
 			o.applies(1, fmt.Sprintf(allow, "pw"), "a test against it failed") // it is still no configuration that admits the login
 			o.Shell("rm " + portFile)

@@ -119,6 +119,7 @@ func TestMariaDBConfirmsUsersAndDatabases(t *testing.T) {
 		}
 	}
 
+	m.acceptDroppedAccess()
 	m.declines("- {type: mysql_database, name: shop, state: absent}", "add force: true")
 	m.declines("- {type: mysql_user, name: root, host: localhost, state: absent}", "needs this account")
 	m.resources(`

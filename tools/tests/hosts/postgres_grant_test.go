@@ -62,6 +62,7 @@ func TestPostgreSQLConfirmsGrants(t *testing.T) {
 
 	// What the role's own access lists do not show is a warning.
 	sql("ALTER ROLE " + quoted + " LOGIN")
+	m.acceptDroppedAccess()
 	m.resources(base + grant("tables", "privileges: [SELECT]"))
 	for _, c := range [][3]string{
 		{"GRANT app TO ROLE_", "REVOKE app FROM ROLE_", "still has DELETE"},

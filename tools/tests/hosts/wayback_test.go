@@ -27,6 +27,8 @@ func TestPruningAndUndoMeetFailures(t *testing.T) {
 	story := func(name string, run func(m *managed)) {
 		host.sshCase(name, func(m *managed) {
 			m.put("catalog.yaml", "prune: true\nundo_on: outage\nid: test\n")
+			// A story that does not declare nginx would prune an earlier one's site without a reload.
+			m.Shell("rm -f /etc/nginx/conf.d/*; systemctl reload nginx")
 			run(m)
 		})
 	}
