@@ -149,16 +149,13 @@ func TestOneKeyUnderSeveralNames(t *testing.T) {
 		}
 	}
 
-	for mode, want := range map[string]string{"777": "warn: noop ssh_key:ann#ann-laptop", "770": ""} { // the group is ann's own
-		m.Shell("chgrp ann /home/ann/.ssh; chmod " + mode + " /home/ann/.ssh")
-		if c := m.check(); c.code != 0 || c.drifted() != want {
-			t.Errorf("a folder with mode %s: %s", mode, c)
-		}
-	}
+	ignored := map[string]string{"ssh_key:ann#ann-laptop": "key-ignored"}
+	m.Shell("chgrp ann /home/ann/.ssh; chmod 777 /home/ann/.ssh")
+	m.warns(ignored)
+	m.Shell("chmod 770 /home/ann/.ssh") // the group is ann's own
+	m.warns(nil)
 	m.Shell("chmod 700 /home/ann/.ssh; chown daemon /home/ann/.ssh/authorized_keys")
-	if c := m.check(); c.code != 0 || c.drifted() != "warn: noop ssh_key:ann#ann-laptop" {
-		t.Errorf("a file of somebody else: %s", c)
-	}
+	m.warns(ignored)
 	m.Shell("chown ann /home/ann/.ssh/authorized_keys")
 
 	m.Shell(`printf '%s\n' 'from="10.0.0.1" ` + laptop + ` a' 'ssh-rsa other' '` + laptop + ` b' >` + file)

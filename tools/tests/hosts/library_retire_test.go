@@ -22,6 +22,8 @@ type roleLife struct {
 	added, removed, renamed, dropped stage
 	// cleaned is the answer once the role has left the host and a cleanup has run.
 	cleaned string
+	// grantsAccess is set if the role's logins are a problem between its removal and the cleanup.
+	grantsAccess bool
 }
 
 // retires takes some roles through each stage together. It goes on after a fault, so that one run shows them all.
@@ -35,10 +37,10 @@ func (m *managed) retires(lives ...roleLife) {
 	m.secret("db", "open-sesame")
 	m.Write("/r/catalog.yaml", "strict: true\nprune: true\n")
 	m.Write("/r/host-roles/t.yaml", "role: t\nversion: 1\nresources: [{type: file, path: /etc/motd, content: Hello}]\n")
-	run := func(step, arguments string) string {
+	run := func(code int, step, arguments string) string {
 		r := m.Try("gyrum " + arguments + " --catalog /r --host t 2>&1")
 		m.t.Logf("%s: gyrum %s\n%s", step, arguments, r.Stdout)
-		if r.Code != 0 {
+		if r.Code != code {
 			m.t.Errorf("%s: gyrum %s exits with %d", step, arguments, r.Code)
 		}
 		return r.Stdout
@@ -59,7 +61,7 @@ func (m *managed) retires(lives ...roleLife) {
 			continue
 		}
 		m.Write("/r/hosts/t.yaml", fmt.Sprintf("name: t\nroles: [t, %s]\nvalues:\n%s", strings.Join(roles, ", "), values))
-		run(step, "apply --auto-confirm")
+		run(0, step, "apply --auto-confirm")
 		for _, life := range lives {
 			if i == 0 && life.fill != "" {
 				m.Shell(life.fill)
@@ -69,14 +71,18 @@ func (m *managed) retires(lives ...roleLife) {
 	}
 
 	m.Write("/r/hosts/t.yaml", "name: t\nroles: [t]\n")
-	run("take away", "apply --auto-confirm")
-	run("clean up", "cleanup --auto-confirm")
+	code := 0
+	if slices.ContainsFunc(lives, func(life roleLife) bool { return life.grantsAccess }) {
+		code = 2
+	}
+	run(code, "take away", "apply --auto-confirm")
+	run(0, "clean up", "cleanup --auto-confirm")
 	answers := map[string]string{"systemctl list-units --failed --plain --no-legend": ""}
 	for _, life := range lives {
 		answers[life.ask] = life.cleaned
 	}
 	m.allAnswer("clean up", answers)
-	last := run("at the end", "check")
+	last := run(0, "at the end", "check")
 	isWarning := func(word string) bool { return strings.Contains(last, word) }
 	if slices.ContainsFunc([]string{"warn", "note:", "no longer in the catalog"}, isWarning) {
 		m.t.Error("the last check warns")
@@ -140,6 +146,8 @@ func TestLibraryRetiresSystemRoles(t *testing.T) {
 		removed: stage{"{key: " + ann + ", other_keys: {eve: {key: " + eve + "}}}", "ann eve open"},
 		renamed: stage{"{key: " + ann + ", other_keys: {eva: {key: " + eve + "}}}", "ann eve open"},
 		cleaned: "open",
+
+		grantsAccess: true,
 	}, roleLife{
 		role:    "auto_updates",
 		ask:     "apt-config dump --format '%v%n' Unattended-Upgrade::Package-Blacklist; command -v unattended-upgrade >/dev/null && echo installed",
@@ -222,6 +230,8 @@ func TestLibraryRetiresPostgreSQLAndCompose(t *testing.T) {
 		renamed: stage{"{users: {" + store + "}, databases: {shop: {owner: store}}}", "open store orders visits files"},
 		dropped: stage{"{users: {" + store + ", report: {state: absent}}, databases: {shop: {owner: store}, stats: {state: absent}}}", "open store orders files"},
 		cleaned: "files",
+
+		grantsAccess: true,
 	}, roleLife{
 		role:    "compose",
 		ask:     "for p in 8001 8002; do curl -sf 127.0.0.1:$p; done; docker ps -q | wc -l; cat /var/lib/docker/volumes/shop_data/_data/index.html",
@@ -249,5 +259,7 @@ func TestLibraryRetiresMariaDB(t *testing.T) {
 		renamed: stage{"{users: {" + user("store", "shop") + "}, databases: {shop: {}}}", "open store orders visits files"},
 		dropped: stage{"{users: {" + user("store", "shop") + ", report: {state: absent}}, databases: {shop: {}, stats: {state: absent}}}", "open store orders files"},
 		cleaned: "files",
+
+		grantsAccess: true,
 	})
 }

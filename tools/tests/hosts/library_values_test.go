@@ -74,7 +74,8 @@ func (m *managed) tryValues(all []roleValue) {
 func (m *managed) tryValue(v roleValue, value any) {
 	m.t.Helper()
 	values := strings.ReplaceAll(v.values, "VALUE", asYAML(value))
-	m.Write("/v/hosts/"+m.Name()+".yaml", fmt.Sprintf("name: %s\nroles: [%s]\nvalues: {%[2]s: %s}\n", m.Name(), v.role, values))
+	record := fmt.Sprintf("name: %s\nroles: [%s]\nvalues: {%[2]s: %s}\n", m.Name(), v.role, values)
+	m.Write("/v/hosts/"+m.Name()+".yaml", record+droppedAccessIsAccepted)
 	if v.role == "certbot" {
 		m.Shell("sed -i 's/^roles: .*/roles: [nginx, certbot]/' /v/hosts/*")
 	}

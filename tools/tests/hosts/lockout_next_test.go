@@ -31,17 +31,16 @@ func savedRules(file, rule string) string {
 func (o outside) isSilent(resources string) {
 	o.t.Helper()
 	o.resources(resources)
-	result := o.Run(asOperator("gyrum ssh apply --auto-confirm")...)
-	out := withoutLeftovers(result.Stdout + result.Stderr)
+	out := withoutLeftovers(o.operator(0, "gyrum ssh apply --auto-confirm; echo exit=$?"))
 	rest := out
-	wantCode := 0
+	wantExit := "exit=0"
 	if strings.Contains(out, "has not loaded the change") {
-		wantCode = 2
+		wantExit = "exit=2"
 		rest = regexp.MustCompile(`warnings:|problem: [^;]* has not loaded`).ReplaceAllString(out, "")
 		rest = regexp.MustCompile(`\d+ (problem|note)s?`).ReplaceAllString(rest, "") // the summary counts the same ones
 	}
-	if result.Code != wantCode || realhost.HasWarning(rest) {
-		o.t.Errorf("a harmless change warns, or exits with %d: %s", result.Code, out)
+	if !strings.Contains(out, wantExit) || realhost.HasWarning(rest) {
+		o.t.Errorf("a harmless change warns, or lacks %s: %s", wantExit, out)
 	}
 }
 
@@ -113,7 +112,7 @@ func (o outside) savedFirewall() {
 	const dropped = "drop connections from 192.0.2.2 to port 22"
 	o.isUndone(savedRules("rules.v4", "-p tcp --dport 80"), "netfilter-persistent.service "+dropped)
 	o.isSilent(savedRules("rules.v4", "-i lan -s 192.0.2.0/24 -p tcp --dport 22") + savedRules("rules.v6", "-p tcp --dport 80"))
-	o.applies(0, savedRules("rules.v4", "-m mac --mac-source 02:00:00:00:00:01"), cannotProve, "may "+dropped)
+	o.applies(2, savedRules("rules.v4", "-m mac --mac-source 02:00:00:00:00:01"), cannotProve, "may "+dropped)
 	o.Shell(": >/etc/iptables/rules.v4")
 
 	admitting := func(network string) string {

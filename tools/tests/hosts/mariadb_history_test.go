@@ -44,7 +44,6 @@ func (m *managed) mariadbWithAHistory() {
 		{"CREATE USER ''@'%'; GRANT DROP ON kept.* TO ''@'%'", "DROP USER ''@'%'", "the privileges of an anonymous account"},
 		{"GRANT CREATE ON zoo.`t.1` TO two@localhost", "REVOKE CREATE ON zoo.`t.1` FROM two@localhost", oddNames},
 		{"GRANT SELECT ON `*`.* TO two@localhost", "REVOKE SELECT ON `*`.* FROM two@localhost", oddNames},
-		{"ALTER USER daemon@localhost ACCOUNT LOCK", "ALTER USER daemon@localhost ACCOUNT UNLOCK", "a lock"},
 	} {
 		m.mariadb(c.change)
 		if r := m.Run(command("check")...); r.Code != 0 || !strings.Contains(r.Stdout, "also has "+c.warning) {
@@ -52,6 +51,9 @@ func (m *managed) mariadbWithAHistory() {
 		}
 		m.mariadb(c.revert)
 	}
+	m.mariadb("ALTER USER daemon@localhost ACCOUNT LOCK")
+	m.exits(2, m.Run(command("check")...), "the account has a lock")
+	m.mariadb("ALTER USER daemon@localhost ACCOUNT UNLOCK")
 	m.warns(nil)
 
 	// A table named * is not the whole database.

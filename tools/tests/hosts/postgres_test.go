@@ -49,6 +49,7 @@ func TestPostgreSQLConfirmsRolesAndDatabases(t *testing.T) {
 	}
 	m.Write("/etc/pw", "hunter2'é\\\n")
 	m.Shell("chmod 600 /etc/pw")
+	m.acceptDroppedAccess()
 	m.resources(stack + fmt.Sprintf("- {type: postgres_role, name: %q}\n- {type: postgres_database, name: %[1]q, owner: %[1]q}\n- {type: postgres_role, name: spare}\n", odd))
 	m.applyOnePass()
 	expect("the odd name", m.sql("", "SELECT pg_get_userbyid(datdba) FROM pg_database WHERE datname LIKE 'O%'"), odd)

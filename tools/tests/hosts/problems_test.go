@@ -176,6 +176,9 @@ func TestEachProblemSendsAnAlertAndCanBeEnded(t *testing.T) {
 	}
 }
 
+// droppedAccessIsAccepted is a line of a host record.
+const droppedAccessIsAccepted = "accepted_differences: {'problem:dropped-access:*': an earlier case has left it}\n"
+
 // acceptDroppedAccess is for a test whose cases replace each other's accounts, keys or grants, and
 // that is not about what these leave behind.
 func (m *managed) acceptDroppedAccess() {
@@ -184,5 +187,5 @@ func (m *managed) acceptDroppedAccess() {
 	if err != nil {
 		m.t.Fatal(err)
 	}
-	m.put("hosts/t.yaml", string(record)+"\naccepted_differences: {'problem:dropped-access:*': an earlier case has left it}\n")
+	m.put("hosts/t.yaml", string(record)+"\n"+droppedAccessIsAccepted)
 }

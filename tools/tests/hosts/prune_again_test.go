@@ -76,6 +76,9 @@ func pathChangesItsKind(m *managed) {
 	m.operator(0, applyAll)
 	m.prints(fetchesURL+"; cat /srv/release/index.html", "ownrelease")
 	m.operator(0, checkAll, "in sync")
+
+	m.resources(runsNginx) // the next case would prune the site without a reload
+	m.operator(0, applyAll)
 }
 
 func undoLeavesAnEditedArchive(m *managed) {
@@ -121,21 +124,21 @@ func deletedFieldsAreReported(m *managed) {
 	m.Shell("umask 077; echo '$6$salt$" + strings.Repeat("x", 86) + "' | tr -d '\\n' >/etc/hash")
 	m.Shell("echo '%sudo ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/group")
 	const access = "runuser -u dan -- sudo -n id -u || echo refused; passwd -S dan | cut -d' ' -f2"
-	declare := func(fields string) string {
+	declare := func(code int, fields string) string {
 		m.resources("- {type: user, name: dan, shell: /bin/sh" + fields + "}")
-		m.operator(0, applyAll)
-		return m.operator(0, checkAll)
+		m.operator(code, applyAll)
+		return m.operator(code, checkAll)
 	}
-	declare(`, groups: [sudo], password: {secret_ref: "file:/etc/hash"}`)
+	declare(0, `, groups: [sudo], password: {secret_ref: "file:/etc/hash"}`)
 
-	out := declare("")
+	out := declare(2, "")
 	m.prints(access, "0\nP")
 	var advised string
 	for _, found := range regexp.MustCompile(`declare the user with (.*), and apply`).FindAllStringSubmatch(out, -1) {
 		advised += ", " + found[1]
 	}
 
-	out = declare(advised)
+	out = declare(0, advised)
 	m.prints(access, "refused\nL")
 	if strings.Contains(out, "still works") {
 		m.t.Errorf("the warning stays:\n%s", out)

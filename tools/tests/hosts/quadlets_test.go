@@ -199,7 +199,7 @@ func changeUndeclaredQuadlets(m *managed) {
 	} {
 		before := m.Shell(listContainers)
 		m.resources(c.resource)
-		m.operator(0, "gyrum ssh apply --auto-confirm")
+		m.operator(2, "gyrum ssh apply --auto-confirm")
 		m.prints(listContainers, before)
 
 		m.followAdvice(m.operator(1, "gyrum ssh doctor"), c.advice)

@@ -177,6 +177,7 @@ func TestSSHApplies(t *testing.T) {
 		m.operator(0, "ssh -S none nopw@t true")
 	})
 	host.sshCase("downloads and large sources", func(m *managed) {
+		m.acceptDroppedAccess()
 		mux := http.NewServeMux()
 		source := serveApp(m.t.(*testing.T), mux, "1")
 		go http.Serve(m.Listen("127.0.0.1:80"), mux)
@@ -196,6 +197,7 @@ func TestSSHApplies(t *testing.T) {
 		m.prints(inode, before) // not sent again
 	})
 	host.sshCase("a custom type", func(m *managed) {
+		m.acceptDroppedAccess()
 		m.putNoteType()
 		m.resources(`- {type: x_note, path: /etc/note, content: hello, owner: "0", group: "0"}`)
 		m.operator(0, "mkdir ~/own; cp -r hosts host-roles plugins docs ~/own; cd ~/own; "+

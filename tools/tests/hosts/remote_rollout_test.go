@@ -153,6 +153,7 @@ func repeatConfirms(p canaryPair) {
 	const dropIn = "/etc/ssh/sshd_config.d/tries.conf"
 	p.t.resources(`
 	- {type: file, path: ` + dropIn + `, content: "MaxAuthTries 5\n"}
+		- {type: systemd_unit, name: ssh.service, state: started}
 	- {type: command, id: "command:wait", run: "touch /run/waits; until test -e /run/go; do sleep .1; done", creates: /run/waits}`)
 	p.t.Shell("touch /run/go")
 	controller := p.t.Start(asOperator("echo $$ >~/pid; exec " + applyAll + " --confirm-within 1h")...)

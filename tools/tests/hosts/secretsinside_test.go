@@ -110,7 +110,7 @@ func TestSecretsInsideFiles(t *testing.T) {
 	m.put("catalog.yaml", "strict: false\n")
 	m.resources(`- {type: file, path: /srv/app.json, content: "${secret:db}"}` + "\n- {type: env, path: /srv/app.ini, vars: {port: x}}")
 	run(2, "check", "--diff", "--show-private", "--record", "/srv/tapes/b")
-	run(0, "apply", "--auto-confirm", "-o", "json")
+	run(2, "apply", "--auto-confirm", "-o", "json")
 	has(m.Shell("cat /srv/app.json"), "${secret:db}")
 
 	stored := m.Shell("find /var/lib/gyrum /srv/tapes -type f -print -exec zcat -f {} +")

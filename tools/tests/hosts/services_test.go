@@ -132,8 +132,8 @@ func (c serviceCase) run(t *testing.T, m *managed) {
 		return
 	}
 	expectReport(t, "the plan", m.check(), 2, "nothing makes "+unit+".service load this change")
-	expectReport(t, "the apply", m.apply(), 0)
-	expectReport(t, "the check", m.check(), 0, unit+".service has not loaded the change of "+file)
+	expectReport(t, "the apply", m.apply(), 2)
+	expectReport(t, "the check", m.check(), 2, unit+".service has not loaded the change of "+file)
 	m.Shell(c.load)
 	m.awaitNoWarning()
 }
@@ -151,8 +151,8 @@ func compileATable(t *testing.T, m *managed) {
 	m.Shell("postconf -e transport_maps=hash:/etc/postfix/transport")
 	m.resources(`- {type: file, path: /etc/postfix/transport, content: "example.org smtp:relay\n"}`)
 	expectReport(t, "the plan", m.check(), 2, "nothing compiles this table")
-	expectReport(t, "the apply", m.apply(), 0)
-	expectReport(t, "the check", m.check(), 0, "run postmap hash:/etc/postfix/transport")
+	expectReport(t, "the apply", m.apply(), 2)
+	expectReport(t, "the check", m.check(), 2, "run postmap hash:/etc/postfix/transport")
 	m.Shell("postmap hash:/etc/postfix/transport")
 	m.awaitNoWarning()
 

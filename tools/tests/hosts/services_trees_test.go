@@ -51,8 +51,8 @@ func TestServicesTestCheckoutsAndArchives(t *testing.T) {
 
 		m.resources(source.declare("return 200 three;"))
 		expectReport(t, "the plan", m.check(), 2, "nothing makes nginx.service load this change; add "+source.kind+":/srv/sites")
-		expectReport(t, "the apply", m.apply(), 0)
-		expectReport(t, "the check", m.check(), 0, "nginx.service has not loaded the change of /srv/sites/parts/reply")
+		expectReport(t, "the apply", m.apply(), 2)
+		expectReport(t, "the check", m.check(), 2, "nginx.service has not loaded the change of /srv/sites/parts/reply")
 		m.Shell("systemctl reload nginx")
 		m.awaitNoWarning()
 		m.answers("curl -s 127.0.0.1:8098", "three")

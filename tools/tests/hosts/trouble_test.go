@@ -149,7 +149,7 @@ func TestWhatTheDiskRefuses(t *testing.T) {
 		}
 		m.Shell("umount /var/lib/gyrum")
 		verify(t)
-		m.exits(0, m.apply().result)
+		m.exits(2, m.apply().result)
 		m.Shell("test -e /etc/first")
 		if left := m.check().last().Items; len(left) != 1 || left[0].Reason.Code != "run-unfinished" { // the end of the command was not recorded
 			t.Errorf("check after apply: %+v", left)

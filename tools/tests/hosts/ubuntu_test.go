@@ -66,6 +66,7 @@ func TestUbuntuDefaults(t *testing.T) {
 		m.resources("- {type: user, name: admin, group: users}")
 		m.converge()
 		m.prints("id -nG admin", "users")
+		m.Shell("for user in admin staff; do usermod --expiredate 1 $user; done") // later cases do not declare them
 	})
 	host.sshCase("patching", (*managed).patchUbuntu)
 	host.sshCase("a package that installs a snap", func(m *managed) {

@@ -8,12 +8,12 @@ var eighthCases = map[string]string{
 	"granted": `gyrum status $at >said || true
 		grep 'membership in site of user:granted' said
 		useradd -G site -p "$(cat hash)" granted
-		exits 0 gyrum apply --auto-confirm $at
+		exits 2 gyrum apply --auto-confirm $at
 		grep 'password of user:granted' said
 		grep 'membership in site of user:granted' said
 		cp state/declared.json declared.now
 		usermod -p "$(tr 0 1 <hash)" granted
-		exits 0 gyrum check $at
+		exits 2 gyrum check $at
 		if grep 'password of' said; then exit 1; fi`,
 	// Only the baseline shows that the edited file is as it was last declared.
 	"dropped": `cp -a state copy

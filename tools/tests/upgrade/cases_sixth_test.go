@@ -21,7 +21,7 @@ var sixthCases = map[string]string{
 	// A check examines a service only while the record names it.
 	"complaints": `systemctl enable --no-reload site-hindered
 		trap 'systemctl disable --no-reload site-hindered' EXIT
-		exits 0 gyrum check $at
+		exits 2 gyrum check $at
 		grep "site-hindered.service cannot run its program $PWD/program" said
 		rm state/complaints.json
 		exits 0 gyrum check $at
