@@ -9,6 +9,7 @@ import (
 func TestAccountsInOnePlan(t *testing.T) {
 	t.Parallel()
 	m := boot(t)
+	m.acceptDroppedAccess()
 	for name, tt := range map[string]struct {
 		before, resources string
 		// after is a shell command that prints want once the host has converged.
@@ -197,6 +198,7 @@ func TestUnlockingWithoutAPassword(t *testing.T) {
 func TestAPlanKnowsWhatCannotWork(t *testing.T) {
 	t.Parallel()
 	m := boot(t)
+	m.acceptDroppedAccess()
 	m.Shell("useradd -m ann; mkdir -p -m 700 /etc/gyrum/secrets; echo plain >/etc/gyrum/secrets/p; chmod 600 /etc/gyrum/secrets/p; echo '# BEGIN gyrum k' >/etc/half")
 	for id, tt := range map[string]struct{ resource, says string }{
 		"ssh_key:lee#a": {"- {type: user, name: lee}\n- {type: ssh_key, user: lee, name: a, key: " + laptop + "}", "home directory /home/lee does not exist"},

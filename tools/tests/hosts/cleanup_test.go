@@ -73,6 +73,7 @@ func TestCleanupKnowsWhatIsWhose(t *testing.T) {
 	realhost.OneRelease(t)
 	t.Parallel()
 	m := boot(t)
+	m.acceptDroppedAccess()
 	m.addAdministrator()
 	t.Run("what an undo brought back", func(t *testing.T) { broughtBack(m.in(t)) })
 	t.Run("what belongs to a package", func(t *testing.T) { packagedFiles(m.in(t)) })

@@ -2,6 +2,7 @@ package hosts
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -74,12 +75,13 @@ func TestANewServiceRunsWithItsDeclaredFile(t *testing.T) {
 		t.Errorf("after the first apply: %s", settled)
 	}
 
-	// A later change restarts a service only for its environment file.
+	// A later change restarts a database only for its environment file.
 	m.declareNewServices(len(newServices), firstPort+100)
-	m.operator(0, "gyrum ssh apply --auto-confirm")
-	warnings := m.Shell("gyrum check --catalog /c --host t")
+	m.operator(2, "gyrum ssh apply --auto-confirm", "The change succeeded on")
+	warnings := m.says(2, "gyrum ssh check")
 	for i, s := range newServices {
-		if strings.Contains(m.property(s.name+".service", "EnvironmentFiles"), s.path) {
+		isDatabase := slices.Contains([]string{"slapd", "redis-server", "postgresql"}, s.name)
+		if !isDatabase || strings.Contains(m.property(s.name+".service", "EnvironmentFiles"), s.path) {
 			m.Await(connectTo(firstPort + 100 + i))
 			continue
 		}

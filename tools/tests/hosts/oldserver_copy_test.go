@@ -239,5 +239,6 @@ values:
 
 	m.Shell("systemctl disable -q --now nginx") // Caddy needs its ports
 	m.put("hosts/t.yaml", "name: t\nroles: [caddy]\nvalues: {caddy: {sites: {www.example.org: {https: false}}}}\n")
+	m.acceptDroppedAccess()
 	converge()
 }

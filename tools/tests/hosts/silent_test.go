@@ -51,7 +51,7 @@ func TestAResultOverSSHHidesNothing(t *testing.T) {
 		}
 
 		m.Shell("install -o plain /dev/null /etc/sudoers.d/ignored")
-		defer m.Shell("rm /etc/sudoers.d/ignored")
+		defer m.Shell("rm /etc/sudoers.d/ignored /etc/sudoers.d/a")
 		m.resources(declaredFile("/etc/sudoers.d/a", rule, `group: plain, mode: "0640"`))
 		m.converge()
 		m.warns(nil)
@@ -106,7 +106,6 @@ func TestAResultOverSSHHidesNothing(t *testing.T) {
 	t.Run("a pruned membership that a process keeps", func(t *testing.T) {
 		m := m.in(t)
 		m.put("catalog.yaml", "prune: true\n")
-		m.Shell("rm /etc/sudoers.d/a")
 		m.resources(role + "\n- {type: membership, user: plain, group: adm}")
 		m.converge()
 		m.Shell("systemd-run --unit holder --service-type exec --uid plain sleep 1d")

@@ -157,6 +157,7 @@ func (m *managed) awaitOutput(shell, want string) {
 func TestAnUndoBringsBackWhoCanLogIn(t *testing.T) {
 	t.Parallel()
 	m := boot(t)
+	m.acceptDroppedAccess()
 	const key = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIFfakekeyfakekeyfakekeyfakekeyfakekey00000000"
 	m.Write("/usr/lib/systemd/system/sshd2.service", sleeper) // systemd masks no unit of /etc
 	m.Shell(`ln -s /home /srv/home; groupadd docker; useradd -m -s /bin/bash -c "Ann,,," -G docker ann; usermod -p '$6$salt$hash' ann; useradd -m old; install -d -m 700 /root/.ssh
@@ -216,6 +217,7 @@ func TestAnUndoBringsBackWhoCanLogIn(t *testing.T) {
 func TestAnUndoTellsWhatStays(t *testing.T) {
 	t.Parallel()
 	m := boot(t)
+	m.acceptDroppedAccess()
 	m.Shell(`groupadd -g 4242 crew; useradd -m -G crew ann; usermod -p '$6$salt$hash' ann; useradd gone; useradd odd; echo '~x:x:4747:odd' >>/etc/group; umask 077; mkdir -p /etc/gyrum/secrets /srv/tree/a
 		echo '$6$salt$other' >/etc/gyrum/secrets/ann; apt-get -qq install with-conf=1.0 plain; echo a=mine >/etc/with-conf.conf; echo file >/etc/link; mkdir /srv/closed /srv/clean; truncate -s 65M /srv/clean/large; ln -s target /srv/closed/link
 		cd /run; apt-get -qq download plain; dpkg-deb -R plain_*.deb old; sed -i 's/^Version:.*/Version: 0.9.9/' old/DEBIAN/control; dpkg-deb -b old; dpkg -i old.deb`)
