@@ -191,9 +191,8 @@ func changeZones(t *testing.T, m *managed) {
 	m.converge()
 }
 
-func TestEveryLibraryRoleConvergesOnAnOldServer(t *testing.T) {
-	realhost.OneRelease(t)
-	t.Parallel()
+// bootWithLibraryRoles returns an old server whose record has the roles that can share a host.
+func bootWithLibraryRoles(t *testing.T) *managed {
 	m := bootOldServerForRoles(t)
 	const together = "sshd auto_updates fail2ban chrony node_exporter mariadb postgresql python_app certbot nginx compose"
 	m.Shell(`install -d -m 700 /etc/gyrum /etc/gyrum/secrets; install -m 644 /dev/null /etc/sudoers.d/other; rm /c/hosts/t.yaml
@@ -228,6 +227,13 @@ values:
   nginx:
     sites: {acme.example.org: {proxy: "http://127.0.0.1:8000"}}
 `)
+	return m
+}
+
+func TestEveryLibraryRoleConvergesOnAnOldServer(t *testing.T) {
+	realhost.OneRelease(t)
+	t.Parallel()
+	m := bootWithLibraryRoles(t)
 	converge := func() {
 		t.Helper()
 		if o := m.apply(); o.code != 0 || strings.Contains(o.result.Stdout, "not tested") {

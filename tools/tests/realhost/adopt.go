@@ -26,11 +26,12 @@ var rebuiltByTest = []string{
 
 // plantedWarnings has the text of the only warning that a test may get, because it has made its host deserve it.
 var plantedWarnings = map[string]string{
-	"TestMariaDBConfirmsUsersAndDatabases":         "which this type does not manage",
-	"TestADryRunAndAdoptReadDatabasesAlike":        "line 1 decides in place of line",
-	"TestSSHDUsesADeclarationOrTheHostIsNotInSync": ", as declared",
-	"TestOneApplyRebuildsADrawnServer":             "timer.d/never.conf", // from quietTimers
-	"TestAdoptMissesNoEditOfADrawnServer":          "timer.d/never.conf",
+	"TestMariaDBConfirmsUsersAndDatabases":               "which this type does not manage",
+	"TestADryRunAndAdoptReadDatabasesAlike":              "line 1 decides in place of line",
+	"TestSSHDUsesADeclarationOrTheHostIsNotInSync":       ", as declared",
+	"TestAHostOfThePreviousReleaseAdoptsWithoutAProblem": ", as declared",
+	"TestOneApplyRebuildsADrawnServer":                   "timer.d/never.conf", // from quietTimers
+	"TestAdoptMissesNoEditOfADrawnServer":                "timer.d/never.conf",
 }
 
 var (
