@@ -126,6 +126,7 @@ func TestHostsCheckThemselves(t *testing.T) {
 		}
 	})
 	step("what a partial or a failed apply has left is drift", func(m *managed) {
+		m.acceptDroppedAccess() // the catalog has no accounts from here on
 		declare(daily, "four", "\n\t- {type: file, path: /etc/skipped, content: x}")
 		m.operator(0, apply+" --only file:/etc/plain")
 		expect(m, 2, "differs in 1 place", "/etc/skipped")

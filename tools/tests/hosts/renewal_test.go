@@ -128,7 +128,7 @@ func TestASecondSSHDIsNoReloadOfTheFirst(t *testing.T) {
 		- {type: systemd_unit, name: ssh.service, state: started, reload_on: ["file:/etc/ssh/**"]}
 	`)
 	const hasLoaded = "ssh-keyscan 127.0.0.1 2>&1 | grep loaded"
-	m.exits(0, m.apply("--only", "file").result)
+	m.exits(2, m.apply("--only", "file").result, `"not-loaded"`)
 
 	m.Shell("/usr/sbin/sshd -p 2222")
 	m.Await("test $(cat /run/sshd.pid) != $(systemctl show -P MainPID ssh)")
