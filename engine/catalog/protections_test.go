@@ -99,11 +99,21 @@ func TestADerivedCatalogStaysValid(t *testing.T) {
 	}
 }
 
-func TestAPartOverSSHShowsThatItIsDerived(t *testing.T) {
-	files := map[string][]byte{}
-	fixture.Plan(t, fixture.One(t, "- {type: group, name: a}")).AddSSHSettings(files, time.Now())
-	got := string(files["catalog.yaml"])
-	if got != "x-gyrum-strict: true\n" {
-		t.Errorf("the settings are %q", got)
+func TestAPartOverSSHShowsThatItIsDerivedOnlyIfItMayHavePitfalls(t *testing.T) {
+	stored := fixture.Open(t, fixture.One(t, unfilled))
+	stored.MarkDerived()
+
+	for c, want := range map[*catalog.Catalog]string{
+		stored: "x-gyrum-strict: true\n",
+		fixture.Open(t, fixture.One(t, "- {type: group, name: a}")): "",
+	} {
+		plan, _ := c.Host("t")
+		files := map[string][]byte{}
+		plan.AddSSHSettings(files, time.Now())
+
+		got, has := files["catalog.yaml"]
+		if string(got) != want || has != (want != "") {
+			t.Errorf("the settings are %q, want %q", got, want)
+		}
 	}
 }

@@ -96,8 +96,15 @@ func (p *HostPlan) excuses(rec *catalogRecord, pit manifest.Pitfall, f *Finding)
 // AddSSHSettings adds the settings that only gyrum ssh passes on to the files that Alone has returned for the same time.
 func (p *HostPlan) AddSSHSettings(files map[string][]byte, now time.Time) {
 	c := p.catalog
-	settings := p.aloneSettings(now).Without("strict")
-	settings.Add(strictKey, boolNode(p.Strict())) // it also shows that the catalog is derived
+	settings := withoutStrict(p.aloneSettings(now))
+
+	// A part that has passed the strict test needs no sign that it is derived, and keeps its digest.
+	rec, _ := c.catalog()
+	mayHavePitfalls := rec.isDerived || len(p.unproven) > 0
+	if mayHavePitfalls && settings.Get(strictKey) == nil {
+		settings.Add(strictKey, boolNode(true))
+	}
+
 	settings.AddList(unprovenKey, p.unproven)
 	if c.ID() != "" {
 		settings.Add(idKey, document.StringNode(c.ID()))
@@ -108,5 +115,7 @@ func (p *HostPlan) AddSSHSettings(files map[string][]byte, now time.Time) {
 			settings.Add(pruneObstacleKey, document.StringNode(err.Error()))
 		}
 	}
-	files[tree.CatalogFile] = settings.YAML()
+	if len(settings.Fields) > 0 {
+		files[tree.CatalogFile] = settings.YAML()
+	}
 }

@@ -63,7 +63,7 @@ func TestUbuntuDefaults(t *testing.T) {
 		m.mentionsAll(o.find("user:admin").Blocked, "/etc/sudoers lets use sudo")
 		m.mentionsAll(o.find("user:staff").Note, "the existing group staff")
 		m.Shell("! id admin")
-		m.resources("- {type: user, name: admin, group: users}")
+		m.resources("- {type: user, name: admin, group: users}\n- {type: user, name: staff}")
 		m.converge()
 		m.prints("id -nG admin", "users")
 		m.Shell("for user in admin staff; do usermod --expiredate 1 $user; done") // later cases do not declare them

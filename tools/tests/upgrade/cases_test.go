@@ -37,7 +37,8 @@ var stateCases = map[string]string{
 		gyrum apply --auto-confirm $at; test "$(cat count)" = "ran
 ran"`,
 	"validation": `install /bin/false validator; exits 1 gyrum apply --auto-confirm $at; grep 'refuses the files that an interrupted apply wrote' said
-		install /bin/true validator; gyrum apply --auto-confirm $at; test ! -e state/validation-due.json`,
+		install /bin/true validator; exits 2 gyrum apply --auto-confirm $at; test ! -e state/validation-due.json
+		grep 'as declared, 1 problem' said; grep problem:run-unfinished:command:install said`,
 	// The interrupted upgrade has lost the mark, changed a file and stopped a service. A patch without the record would leave all three.
 	"patch": `apt-get install -y -qq with-conf=1.0; echo changed >file; systemctl stop site
 		gyrum patch --auto-confirm --versions with-conf=2.0 $at
