@@ -192,6 +192,13 @@ func TestNoNewerStateFileStopsAnApplyHalfway(t *testing.T) {
 				t.Errorf("with a newer %s, the apply made %s: %v", declared.Name, name, wasMade)
 			}
 		}
+
+		if declared == state.UnconfirmedEntries { // a successful apply ends all copies that no record claims
+			if _, err := os.Stat(file); err == nil {
+				t.Errorf("the apply kept %s", declared.Name)
+			}
+			continue
+		}
 		if read(t, file) != newer {
 			t.Errorf("the apply changed %s", declared.Name)
 		}
