@@ -116,7 +116,7 @@ func generateUnits(m *managed) {
 	}{
 		{"22", func() {}},
 		{"2222", func() {}},
-		{"2223", func() { m.mustApply("--only", "file") }},
+		{"2223", func() { m.exits(2, m.apply("--only", "file").result, `"not-loaded"`) }},
 		{"2224", func() { m.Shell("echo 2224 >/etc/port") }},
 		{"2225", func() { m.killAfterWriting("/etc/port", "2225"); m.Shell("systemctl restart port.socket") }},
 		{"22", func() {}},
