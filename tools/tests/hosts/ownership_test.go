@@ -100,11 +100,18 @@ func undoOfAnOwner(m *managed) {
 		m.t.Errorf("undo of the undo: %s", o)
 	}
 
+	// By default, the host keeps a copy of a set-id program, so the user's content never gets that bit.
+	m.resources(`- {type: file, path: /srv/u/setid, mode: "0755", owner: op}`)
+	m.converge()
+	m.Shell("runuser -u op -- sh -c 'echo new >/srv/u/setid'")
+	m.exits(0, m.undo().result)
+	m.prints("stat -c %a:%U /srv/u/setid; cat /srv/u/setid", "4755:root\nold")
+
 	m.resources(`
 		- {type: file, path: /srv/u/edited, owner: op}
 		- {type: file, path: /srv/u/setid, mode: "0755", owner: op}
 	`)
-	m.converge()
+	m.mustApply("--undo-on", "never")
 	m.Shell("runuser -u op -- sh -c 'echo new >/srv/u/edited'")
 	if o := m.undo(); o.code != 1 || !strings.Contains(o.result.Stderr, "/srv/u/edited: it has changed since") || !strings.Contains(o.result.String(), "set-id bit") {
 		m.t.Errorf("undo of files that the user could change: %s", o)
