@@ -53,7 +53,8 @@ func Diff(in guest.Input) *guest.Decision {
 		return guest.ErrorDecision("unit-file-missing", "its unit file "+u.declared.GetText("unit_file")+" does not exist")
 	}
 	d := u.decide(run, boot)
-	if d == nil || d.Verb == "noop" && d.Severity == guest.SeverityWarn && u.hasPartDown() {
+	onlyWarns := d != nil && d.Verb == "noop" && d.Severity == guest.SeverityWarn
+	if d == nil || (onlyWarns && u.hasPartDown()) {
 		return u.defeated()
 	}
 	d.Changes = u.changes(d)
