@@ -139,7 +139,7 @@ func (e *Engine) planOptions(ctx context.Context, o CheckOptions) plan.Options {
 		Target: e.target, Selection: e.withoutUnsafeRemovals(e.withIgnored(o.Selection)), Types: e.types(), Simulate: o.Simulate,
 		StateDir: e.config.StateDir, Clock: e.config.Clock, Random: e.config.Random,
 		LastDeclared: e.pruning.lastDeclared, FirewallUsers: e.pruning.firewallUsers,
-		Accepted: e.declared.AcceptedDifferences(),
+		Accepted: e.declared.AcceptedDifferences(), IsOverruled: e.isOverruled,
 	}
 	selected, warnings := host.WithSelection(ctx, options.Selection.Keeper()), e.warningsOf
 	if e.config.Partial {

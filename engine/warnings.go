@@ -11,6 +11,7 @@ import (
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/internal/backend/nftables"
+	"gyrum.ai/engine/internal/history/kinds"
 	"gyrum.ai/engine/internal/manifest/declares"
 	"gyrum.ai/engine/internal/systemdpath"
 	"gyrum.ai/engine/plan"
@@ -64,6 +65,12 @@ func (e *Engine) declarationWarnings(r *drift.Resource) (all []drift.Reason) {
 		}
 	}
 	return all
+}
+
+// isOverruled implements plan.Options.IsOverruled. modprobe does not say which file has a line, so
+// the plugin of a kernel module cannot know whether that is declared.
+func (e *Engine) isOverruled(r *drift.Resource) bool {
+	return kinds.Of(r) == kinds.KernelSetting && declares.ConfiguresModule(e.target.Resources, r.Text("module"))
 }
 
 // dropInWarnings returns the warnings about undeclared files that change a unit.

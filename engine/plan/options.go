@@ -98,6 +98,9 @@ type Options struct {
 	Remark func(*Step) string
 	// Doubts is called once for each plan. Its result returns the warnings that take a look at the rest of the host. It may be nil.
 	Doubts func() func(res *drift.Resource, verb drift.Verb) []drift.Reason
+	// IsOverruled reports whether other resources cause what a plugin has found to override a
+	// resource. It may be nil.
+	IsOverruled func(*drift.Resource) bool
 	// Accepted turns some problems into notes.
 	Accepted problem.Accepted
 	// Guard gets the verbs of all actions by resource id, and returns those that must not be executed together, and why. It may be nil.

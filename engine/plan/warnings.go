@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/problem"
 )
 
 // warningLead begins a warning in the note of a plugin's decision. The warning ends where the next one begins.
@@ -19,6 +20,13 @@ func (o *Options) addWarnings(steps []*Step) {
 	for _, s := range steps {
 		if o.Remark != nil {
 			s.remark(o.Remark(s))
+		}
+
+		isOverridden := s.Decision != nil && s.Decision.Reason.Code == problem.Overridden
+		if isOverridden && o.IsOverruled != nil && o.IsOverruled(&s.Resource) {
+			intended := *s.Decision
+			intended.Reason.Code = problem.Overruled
+			s.Decision = &intended
 		}
 
 		var warnings []drift.Reason

@@ -46,6 +46,7 @@ func TestSwapAndKernelModules(t *testing.T) {
 	g.verifySwapAndModules("after a reboot")
 
 	t.Run("repair and undo", func(t *testing.T) { g.in(t).repairsSwapAndModules() })
+	t.Run("overrides", func(t *testing.T) { g.in(t).findsOverriddenOptions() })
 	t.Run("refusals", func(t *testing.T) { g.in(t).keepsDataAndDevices() })
 	t.Run("cleanup", func(t *testing.T) { g.in(t).cleansUpSwapAndModules() })
 	t.Run("adopt", func(t *testing.T) { g.in(t).adoptsSwapAndModules() })
@@ -93,6 +94,18 @@ func (g *guest) repairsSwapAndModules() {
 	g.gyrum("undo", "--auto-confirm")
 	g.prints(activeSwap, "8 2\n10 auto\n16 auto")
 	g.prints("test -e /sys/module/nbd || cat /etc/modprobe.d/zz-gyrum-dummy.conf", "options dummy numdummies=2")
+}
+
+// findsOverriddenOptions wants a problem for an option of another file, unless that is declared.
+func (g *guest) findsOverriddenOptions() {
+	const module = "- {type: kernel_module, name: nbd, options: [nbds_max=1, max_part=0x3]}\n"
+	g.shell("modprobe nbd; echo options nbd nbds_max=2 >/etc/modprobe.d/zzz.conf")
+	defer g.shell("rm /etc/modprobe.d/zzz.conf; rmmod nbd")
+
+	g.declare(module)
+	g.ends(g.startGyrum("check"), 2, "sets nbds_max to 2")
+	g.declare(module + `- {type: file, path: /etc/modprobe.d/zzz.conf, content: "options nbd nbds_max=2\n"}`)
+	g.ends(g.startGyrum("check"), 0)
 }
 
 func (g *guest) keepsDataAndDevices() {
