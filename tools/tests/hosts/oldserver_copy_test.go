@@ -78,7 +78,11 @@ func (f judgedFile) compare(m *managed, content string, accepted bool) {
 	m.resources(fmt.Sprintf("- {type: file, path: %s, content: %q%s}", f.path, content+"\n", validate))
 	o := m.apply()
 	isWritten := m.Shell("cat "+f.path) == content
-	if (o.code == 0) != accepted || isWritten != accepted || strings.Contains(o.result.Stdout, "not tested") {
+
+	// No unit is declared, so a service that runs does not load its new file.
+	isUnloaded := o.code == 2 && len(o.last().Items) == 1 && o.last().Items[0].Reason.Code == "not-loaded"
+	isApplied := o.code == 0 || isUnloaded
+	if isApplied != accepted || isWritten != accepted || strings.Contains(o.result.Stdout, "not tested") {
 		m.t.Errorf("the apply of %q: %s", content, o)
 	}
 }
@@ -181,7 +185,7 @@ func changeZones(t *testing.T, m *managed) {
 	m.converge()
 	m.answers(ask, "192.0.2.1\n192.0.2.1")
 	declare(2)
-	m.mustApply()
+	expectReport(t, "the apply", m.apply(), 2, "a dynamic zone needs a restart")
 	m.answers(ask, "192.0.2.2\n192.0.2.1")
 	if o := m.check(); o.drifted() != "warn: noop file:/var/lib/bind/dynamic" || !strings.Contains(o.result.Stdout, "a dynamic zone needs a restart") {
 		t.Errorf("the check: %s", o)

@@ -12,6 +12,7 @@ func TestResourcesThatMissTheirPurpose(t *testing.T) {
 	realhost.OneRelease(t)
 	t.Parallel()
 	m := bootInstalled(t, "postgresql-15")
+	m.acceptDroppedAccess()
 	cases := []struct {
 		name string
 		run  func(*managed)
@@ -53,9 +54,9 @@ func (m *managed) removalsOfWhatAServiceNeeds() {
 	const removals = "- {type: user, name: job, state: absent}\n- {type: group, name: spool, state: absent}\n" +
 		"- {type: directory, path: /srv/job, state: absent}\n"
 	m.checkMentions(removals, "job.service (User=job)", "job.service (SupplementaryGroups=spool)", "job.service (it uses /srv/job)")
-	m.mustApply()
+	expectReport(m.t, "the apply", m.apply(), 2, "cannot-run")
 	m.holds("! systemctl start job")
-	m.warns(map[string]string{"user:job": "still-needed", "group:spool": "still-needed", "directory:/srv/job": "still-needed"})
+	expectReport(m.t, "the check", m.check(), 2, "cannot-run", "(User=job)", "(SupplementaryGroups=spool)", "uses /srv/job")
 	m.exits(1, m.Try("gyrum doctor --catalog /c"), "job.service cannot start, because its user job does not exist")
 	m.Shell("systemctl disable job; systemctl reset-failed")
 	m.warns(nil)

@@ -101,7 +101,8 @@ func TestQuadletsAreDeployed(t *testing.T) {
 	for name, text := range handMadeQuadlets {
 		m.Write(quadletDir+name, text)
 	}
-	m.Shell("systemctl daemon-reload; systemctl start shop store worker@1")
+	m.Shell("systemctl daemon-reload; for unit in store shop worker@1; do systemctl start $unit; done")
+	m.runsImages("db=db:1 shop=web:1 worker-1=web:1")
 
 	before := m.Shell(listContainers)
 	m.operator(0, "mkdir ~/new; cd ~/new; gyrum ssh adopt nopw@t", "in sync")

@@ -190,7 +190,7 @@ func (m *managed) findsTheSession(user, remedy string) {
 	m.await("test -e /home/" + user + "/alive")
 
 	m.resources("")
-	m.saysAll(m.operator(0, applyBySSH), "user:"+user+" is deleted, but still has an open session on t", "run "+remedy)
+	m.saysAll(m.operator(2, applyBySSH), "user:"+user+" is deleted, but still has an open session on t", "run "+remedy)
 	m.wantDaveAs(user, "refused")
 	m.Shell("rm /home/" + user + "/alive")
 	m.await("test -e /home/" + user + "/alive")
@@ -205,7 +205,7 @@ func (m *managed) findsReturnedSudoRules() {
 	const asEve = "runuser -u eve -- sudo -n id -un || echo refused"
 	m.Shell("usermod -e '' eve; echo '" + evesRule + "' >/etc/sudoers.d/eve")
 	m.prints(asEve, "root")
-	m.saysAll(m.operator(0, "gyrum ssh check"), "file:/etc/sudoers.d/eve was removed, but has returned on t",
+	m.saysAll(m.operator(2, "gyrum ssh check"), "file:/etc/sudoers.d/eve was removed, but has returned on t",
 		"declare the file with state: absent")
 
 	m.resources("- {type: file, path: /etc/sudoers.d/eve, state: absent}")

@@ -21,6 +21,7 @@ func TestTheSimplestDeclarationsTakeEffect(t *testing.T) {
 	m.Shell("systemctl mask --now systemd-timedated; systemctl reset-failed") // a container's clock may lack NTP
 
 	t.Run("masks", func(t *testing.T) { m.in(t).endsMaskedEntries() })
+	m.acceptDroppedAccess()
 	t.Run("homes", func(t *testing.T) { m.in(t).createsRealHomes() })
 	t.Run("locale", func(t *testing.T) { m.in(t).keepsThePackageOfALocale() })
 }
