@@ -121,6 +121,7 @@ func TestTheCopyAgreesWithAnOldServer(t *testing.T) {
 		f.compare(m, `user staff8 "`+realhost.OldLDAPGroup+`";`, true)
 	})
 	host.Shell("systemctl stop postfix netfilter-persistent; systemctl restart nginx") // no change remains to be loaded
+	host.acceptDroppedAccess()
 	t.Run("old errors", func(t *testing.T) { changeBesideOldErrors(t, host.in(t)) })
 	t.Run("a dynamic zone", func(t *testing.T) { changeZones(t, host.in(t)) })
 	t.Run("the uptime of a container", func(t *testing.T) {

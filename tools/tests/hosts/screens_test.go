@@ -90,6 +90,7 @@ func TestWhatAPersonReads(t *testing.T) {
 		s.replace(webRoleFile, "20m;", "50m")
 		s.local("local-typo", 1)
 		s.replace(webRoleFile, "50m", "50m;")
+		s.Shell("cd /c; gyrum apply --auto-confirm; gyrum undo last --auto-confirm") // the next plan mentions it
 		s.local("local-change", 0)
 		s.put(webRoleFile, webRole)
 		s.operator(0, applyAll)
