@@ -158,10 +158,14 @@ func TestOneApplyAtATime(t *testing.T) {
 		m.await("test -e /run/begun50")
 		p.Signal(syscall.SIGKILL)
 		p.Wait()
-		m.Shell("rm /run/begun50; (until test -e /run/begun50; do sleep 0.1; done; touch /run/release) >/dev/null 2>&1 &")
-		if o := m.apply(); o.code != 0 {
-			t.Errorf("apply: %s", o)
-		}
+
+		// The lock is free, but the command has survived, and must not run twice.
+		m.Shell("rm /run/begun50")
+		expectReport(t, "an apply beside the command", m.apply(), 1, "still runs from an interrupted apply")
+		m.Shell("test ! -e /run/begun50; touch /run/release")
+		m.await("test -e /var/slow50 && ! pgrep -f 'begun5[0]'")
+		m.resources(slow(51))
+		m.converge()
 	})
 
 	t.Run("a lock file that somebody removed", func(t *testing.T) {

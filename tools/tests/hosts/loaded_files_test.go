@@ -52,7 +52,7 @@ func (m *managed) restartsDaemonsOfSystemd() {
 	m.operator(0, "ssh nopw@t 'sudo systemctl restart systemd-journald.service systemd-logind.service'")
 	m.prints(stores, "err")
 	m.prints("loginctl show-session -P SessionsMax", "77")
-	m.operator(0, "gyrum ssh check && gyrum ssh status")
+	m.operator(0, "gyrum ssh check --save && gyrum ssh status")
 
 	m.appliesWithoutProblem(strings.Replace(resources, "notice", "debug", 1) + journald)
 	m.prints(stores, "info\nerr")
@@ -79,7 +79,7 @@ func (m *managed) reportsAnUnreadSysctlConf() {
 
 	m.Shell("rm -f /etc/sysctl.d/99-sysctl.conf")
 	m.prints(atBoot, "64")
-	m.operator(2, "gyrum ssh check", "differs, 1 problem", unread, "declare "+link)
+	m.operator(2, "gyrum ssh check", "t: 1 problem", unread, "declare "+link)
 
 	m.resources(parts)
 	output := m.operator(2, "gyrum ssh apply --auto-confirm", "has 1 problem")

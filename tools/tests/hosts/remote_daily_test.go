@@ -89,7 +89,7 @@ func TestSSHDailyWork(t *testing.T) {
 		m.prints("cat /srv/read", "")
 		m.operator(0, "gyrum ssh check"+state)
 		m.Shell("touch /srv/d/default")
-		m.operator(0, "gyrum ssh apply --auto-confirm --skip systemd_unit"+state)
+		m.operator(2, "gyrum ssh apply --auto-confirm --skip systemd_unit"+state, "d.service has not loaded")
 		m.operator(2, "gyrum ssh check"+state, "has not read its configuration")
 	})
 	host.sshCase("a pause is ended from the controller", func(m *managed) {
