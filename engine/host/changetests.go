@@ -161,10 +161,14 @@ func (w *Writer) markLoadsDue(ctx context.Context, changes []*change) error {
 
 // loadChanges puts the changes into effect that would otherwise wait for a boot.
 func (w *Writer) loadChanges(ctx context.Context, changes []*change) {
+	if !w.hasOwnKernel() {
+		return
+	}
+
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, c := range changes {
-		if c.err != nil || !w.hasOwnKernel() {
+		if c.err != nil {
 			continue
 		}
 		note := w.readers.Load(ctx, path.Clean(c.Target))
