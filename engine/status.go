@@ -31,7 +31,39 @@ func (e *Engine) rememberApply(ctx context.Context, system fsys.FS, run status.R
 	}
 	report := *result.After
 	report.Items = slices.Concat(report.Items, due)
-	return errors.Join(err, status.Record(system, e.StateDir(), run, &report, checked, whole, true), e.rememberAccess(system))
+
+	solved, unchecked := e.solvedOutside(ctx, system, selection)
+	unrecorded := status.Record(system, e.StateDir(), run, &report, append(checked, solved...), whole, true)
+	return errors.Join(err, unchecked, unrecorded, e.rememberAccess(system))
+}
+
+// solvedOutside returns the resources that a selection omits, and whose problem in the status has
+// ended. For example, the restart of a unit ends the problem of a file that it had not loaded.
+func (e *Engine) solvedOutside(
+	ctx context.Context, system fsys.FS, selection plan.Selection,
+) ([]drift.Resource, error) {
+	recorded, _ := status.Read(system, e.StateDir()) // the next record replaces a damaged file
+	omitted, keeps := plan.Selection{Ignore: selection.Ignore}, selection.Keeper()
+	for _, p := range recorded.Problems(func(name string) string { return name }) {
+		if r, ok := e.Resource(p.Resource); ok && !keeps(r) {
+			omitted.Only = append(omitted.Only, r.ID)
+		}
+	}
+	if len(omitted.Only) == 0 {
+		return nil, nil
+	}
+
+	report, err := e.Check(ctx, CheckOptions{Selection: omitted})
+	if err != nil {
+		return nil, fmt.Errorf("check which problems of the skipped resources remain: %w", err)
+	}
+
+	differs := map[string]bool{}
+	for _, it := range report.Items {
+		differs[it.Resource.ID] = true
+	}
+	checked, _ := e.checked(omitted)
+	return slices.DeleteFunc(checked, func(r drift.Resource) bool { return differs[r.ID] }), nil
 }
 
 // dueOutside returns the drift of the resources that a selection omits, as far as they react to

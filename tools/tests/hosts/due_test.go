@@ -21,7 +21,7 @@ func TestStatusListsWhatAPartialApplyLeavesDue(t *testing.T) {
 	m.converge()
 	for i, flags := range []string{"--only file", "--skip systemd_unit --skip command"} {
 		m.resources(fmt.Sprintf(declared, i+1))
-		m.mustApply(strings.Fields(flags)...)
+		expectReport(t, "apply "+flags, m.apply(strings.Fields(flags)...), 2, "load.service has not loaded")
 		m.printsWords("cat /srv/f /run/loaded /run/copied", fmt.Sprint(i+1, i, i))
 		if r := m.Run(command("status")...); r.Code != 2 || !strings.Contains(r.Stdout, "load.service") || !strings.Contains(r.Stdout, "copy") {
 			t.Errorf("after apply %s: %s", flags, r)
