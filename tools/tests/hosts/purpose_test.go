@@ -56,7 +56,8 @@ func (m *managed) removalsOfWhatAServiceNeeds() {
 	m.checkMentions(removals, "job.service (User=job)", "job.service (SupplementaryGroups=spool)", "job.service (it uses /srv/job)")
 	expectReport(m.t, "the apply", m.apply(), 2, "cannot-run")
 	m.holds("! systemctl start job")
-	expectReport(m.t, "the check", m.check(), 2, "cannot-run", "(User=job)", "(SupplementaryGroups=spool)", "uses /srv/job")
+	expectReport(m.t, "the check", m.check(), 2, "cannot-run",
+		"(User=job)", "(SupplementaryGroups=spool)", "uses /srv/job")
 	m.exits(1, m.Try("gyrum doctor --catalog /c"), "job.service cannot start, because its user job does not exist")
 	m.Shell("systemctl disable job; systemctl reset-failed")
 	m.warns(nil)
