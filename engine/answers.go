@@ -50,6 +50,10 @@ func (e *Engine) lacksAnswer(s *plan.Step) string {
 	if field == "" || isBlocked || !bytes.Contains(s.Observation.Facts, []byte(`"unread":true`)) {
 		return ""
 	}
+	if s.Resource.Text(field) == "debconf" { // it reads its own answers whenever it runs
+		return ""
+	}
+
 	follows := func(r drift.Resource) bool { return bytes.Contains(r.Field("run_on"), []byte(`"`+s.Resource.ID+`"`)) }
 	if s.Acts() && slices.ContainsFunc(e.target.Resources, follows) {
 		return ""

@@ -30,6 +30,15 @@ func TestDebconfAndACLs(t *testing.T) {
 	t.Run("adopt", func(t *testing.T) { m.in(t).adoptsAnswersAndACLs() })
 	t.Run("acl refusals", func(t *testing.T) { m.in(t).refusesUnsafeACLs() })
 	t.Run("cleanup", func(t *testing.T) { m.in(t).cleansUpAnswersAndACLs() })
+	t.Run("debconf's own question", func(t *testing.T) { m.in(t).answersDebconfItself() })
+}
+
+func (m *managed) answersDebconfItself() {
+	const priority = `perl -MDebconf::Db -MDebconf::Config -e 'Debconf::Db->load; print Debconf::Config->priority'`
+	m.prints(priority, "high")
+	m.resources("- {type: debconf, package: debconf, question: debconf/priority, value: critical}")
+	m.converge()
+	m.prints(priority, "critical")
 }
 
 func (m *managed) answersQuestions() {

@@ -89,9 +89,9 @@ func (g *guest) managesLiveTypes() {
 		}
 	}
 
-	must(g.t, writeFiles(g.dir, map[string]string{
-		"catalog/hosts/" + hostName + ".yaml": "name: " + hostName + "\nssh: admin@" + hostName + "\nroles: [test]\n",
-	}))
+	record := "name: " + hostName + "\nssh: admin@" + hostName + "\nroles: [test]\n" +
+		"accepted_differences: {'problem:dropped-access:*': the adopted administrators stay}\n"
+	must(g.t, writeFiles(g.dir, map[string]string{"catalog/hosts/" + hostName + ".yaml": record}))
 	g.apply(liveResources())
 	for _, c := range liveTypes {
 		g.prints(c.script, c.want)
