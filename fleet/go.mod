@@ -1,10 +1,11 @@
 module gyrum.ai/fleet
 
-go 1.26.0
+go 1.27.0
 
 require (
+	github.com/coder/websocket v1.8.17
 	github.com/nats-io/nats.go v1.56.0
-	github.com/nats-io/nkeys v0.4.17
+	github.com/nats-io/nkeys v0.5.1
 	golang.org/x/crypto v0.62.0
 	golang.org/x/mod v0.44.0
 	gyrum.ai/engine v0.0.0
@@ -12,24 +13,20 @@ require (
 )
 
 require (
-	github.com/landlock-lsm/go-landlock v0.11.2 // indirect
-	kernel.org/pub/linux/libs/security/libcap/psx v1.2.78 // indirect
-	mvdan.cc/sh/v3 v3.15.0 // indirect
-)
-
-require (
-	filippo.io/age v1.3.2 // indirect
+	filippo.io/age v1.4.0 // indirect
 	filippo.io/hpke v0.4.0 // indirect
-	github.com/coder/websocket v1.8.17
 	github.com/coreos/go-systemd/v22 v22.8.0 // indirect
 	github.com/godbus/dbus/v5 v5.2.4 // indirect
-	github.com/klauspost/compress v1.21.0 // indirect
+	github.com/klauspost/compress v1.21.1 // indirect
+	github.com/landlock-lsm/go-landlock v0.11.3 // indirect
 	github.com/nats-io/nuid v1.0.1 // indirect
 	github.com/oklog/ulid/v2 v2.1.2 // indirect
 	github.com/tetratelabs/wazero v1.12.0 // indirect
 	github.com/ulikunitz/xz v0.5.18 // indirect
 	golang.org/x/sys v0.51.0 // indirect
 	gopkg.in/yaml.v3 v3.0.1 // indirect
+	kernel.org/pub/linux/libs/security/libcap/psx v1.2.78 // indirect
+	mvdan.cc/sh/v3 v3.15.0 // indirect
 )
 
 replace gyrum.ai/engine => ../engine

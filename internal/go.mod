@@ -1,6 +1,6 @@
 module gyrum.ai/internal
 
-go 1.26.0
+go 1.27.0
 
 require (
 	github.com/coreos/go-systemd/v22 v22.8.0

@@ -28,6 +28,9 @@ jobs:
         with:
           go-version: ${{ steps.go.outputs.version }}
           cache-dependency-path: "**/go.sum"
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
       - uses: mamba-org/setup-micromamba@v2 # for the current Compose
         with:
           micromamba-binary-path: /usr/local/bin/micromamba

@@ -14,9 +14,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/chromedp/cdproto/cdp"
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/cdproto/log"
-	"github.com/chromedp/cdproto/runtime"
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 
@@ -28,7 +28,7 @@ import (
 
 const (
 	// axeVersion is the version of axe-core, which finds what people with disabilities cannot use.
-	axeVersion = "4.14.1"
+	axeVersion = "4.14.2"
 	// picturesEnv is a folder for the pictures of the documentation.
 	picturesEnv = "GYRUM_PICTURES"
 )
@@ -47,35 +47,74 @@ func newBrowser(t *testing.T, f *testFleet) *browser {
 	if err != nil {
 		t.Skip("needs chromium")
 	}
-	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(name), chromedp.NoSandbox, chromedp.Flag("ignore-certificate-errors", true), chromedp.WindowSize(1280, 900),
-		chromedp.WSURLReadTimeout(patience))
+	options := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(name), chromedp.NoSandbox,
+		chromedp.Flag("ignore-certificate-errors", true), chromedp.WindowSize(1280, 900))
 	allocator, stop := chromedp.NewExecAllocator(t.Context(), options...)
 	t.Cleanup(stop)
 	ctx, end := chromedp.NewContext(allocator)
 	t.Cleanup(end)
-	if err := chromedp.Run(ctx); err != nil { // the window ends with the context of the first call
+	if err := chromedp.Do(ctx); err != nil { // the window ends with the context of the first call
 		t.Fatal(err)
 	}
 	b := &browser{t: t, Context: ctx, f: f, reports: new([]string)}
-	chromedp.ListenTarget(ctx, func(event any) {
-		if e, is := event.(*log.EventEntryAdded); is && e.Entry.Source != log.SourceNetwork {
+	err = chromedp.Listen(ctx, func(event any) {
+		if e, is := event.(*log.EventEntryAdded); is && e.Entry.Source != log.EntrySourceNetwork {
 			*b.reports = append(*b.reports, e.Entry.Text)
 		}
 	})
-	b.do(log.Enable(), chromedp.Navigate(f.address+f.signInLink(view.Admin, "/infra")), click("main button"))
+	noError(t, err)
+
+	b.send(log.Enable, cdp.Empty{})
+	b.do(chromedp.Navigate(f.address+f.signInLink(view.Admin, "/infra")), click("main button"))
 	b.shows("nav")
 	return b
 }
 
-func (b *browser) do(actions ...chromedp.Action) {
+// step is an action without a result.
+type step = chromedp.Action[chromedp.Void]
+
+// pageText is a script that returns the address of the page and what it says.
+const pageText = `[location.href, document.querySelector("#find")?.value ?? "",
+	document.querySelector("main").innerText].join("\n")`
+
+// get returns the result of an action. If that fails, it ends the test and shows the page.
+func (b *browser) get[T any](action chromedp.Action[T]) T {
 	b.t.Helper()
 	ctx, cancel := context.WithTimeout(b, patience)
 	defer cancel()
-	if err := chromedp.Run(ctx, actions...); err != nil {
-		var where, text string
-		_ = chromedp.Run(b, chromedp.Location(&where), chromedp.Evaluate(`(document.querySelector("#find")?.value ?? "") + "\n" + document.querySelector("main").innerText`, &text))
-		b.t.Fatalf("%v at %s\n%.2000s", err, where, text)
+
+	result, err := chromedp.Run(ctx, action)
+	if err != nil {
+		text, _ := chromedp.Run(b, chromedp.Evaluate[string](pageText))
+		b.t.Fatalf("%v at %.2000s", err, text)
 	}
+	return result
+}
+
+func (b *browser) do(steps ...step) {
+	b.t.Helper()
+	b.get(chromedp.Steps(steps...))
+}
+
+// eval returns the value of a script. It waits for a promise.
+func (b *browser) eval[T any](script string) T {
+	b.t.Helper()
+	return b.get(chromedp.Evaluate[T](script, chromedp.EvalAwaitPromise))
+}
+
+// send sends a command of the DevTools protocol.
+func (b *browser) send[P, R any](command cdp.Command[P, R], params P) {
+	b.t.Helper()
+	b.get[R](func(ctx context.Context, target *chromedp.Target) (R, error) {
+		return cdp.Call(ctx, target, command, params)
+	})
+}
+
+// prefer selects the color scheme "light" or "dark".
+func (b *browser) prefer(scheme string) {
+	b.t.Helper()
+	features := []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: scheme}}
+	b.send(emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{Features: features})
 }
 
 func (b *browser) open(path string) {
@@ -91,18 +130,18 @@ func (b *browser) shows(selector string) {
 }
 
 // click and typeInto take a CSS selector. The default query of chromedp also matches text, such as "h1" in a random ID.
-func click(selector string) chromedp.Action { return chromedp.Click(selector, chromedp.ByQuery) }
+func click(selector string) step { return chromedp.Click(chromedp.CSS(selector)) }
 
-func typeInto(selector, keys string) chromedp.Action {
-	return chromedp.SendKeys(selector, keys, chromedp.ByQuery)
+func typeInto(selector, keys string) step {
+	return chromedp.SendKeys(chromedp.CSS(selector), keys)
 }
 
 // tab presses the tab key until an element has the focus.
 func (b *browser) tab(selector string) {
 	b.t.Helper()
 	for range 100 {
-		is := false
-		if b.do(chromedp.KeyEvent(kb.Tab), chromedp.Evaluate(`document.activeElement.matches(`+strconv.Quote(selector)+`)`, &is)); is {
+		b.do(chromedp.KeyEvent(kb.Tab))
+		if b.eval[bool](`document.activeElement.matches(` + strconv.Quote(selector) + `)`) {
 			return
 		}
 	}
@@ -127,20 +166,23 @@ func (f *testFleet) run(line string) (string, error) {
 }
 
 // text returns what a part of the page says.
-func (b *browser) text(selector string) (text string) {
+func (b *browser) text(selector string) string {
 	b.t.Helper()
 	// A live update may replace the element, so it is found and read in one step.
 	element := "document.querySelector(" + strconv.Quote(selector) + ")"
 	b.await(`document.readyState === "complete" && ` + element + " !== null")
-	b.do(chromedp.Evaluate(element+".innerText", &text))
-	return text
+	return b.eval[string](element + ".innerText")
 }
 
 // await waits until a script in the page returns true. The page may be another one meanwhile.
 func (b *browser) await(script string) {
 	b.t.Helper()
-	if !poll.Until(func() (is bool) { err := chromedp.Run(b, chromedp.Evaluate(script, &is)); return err == nil && is }) {
-		b.do(chromedp.Evaluate(`throw "never: "+`+strconv.Quote(script), nil))
+	holds := func() bool {
+		is, err := chromedp.Run(b, chromedp.Evaluate[bool](script))
+		return err == nil && is
+	}
+	if !poll.Until(holds) {
+		b.eval[chromedp.Void](`throw "never: "+` + strconv.Quote(script))
 	}
 }
 
@@ -161,6 +203,10 @@ var axe = sync.OnceValues(func() (string, error) {
 	return string(source), err
 })
 
+// axeRun is a script that returns a promise of the violations on the page.
+const axeRun = `axe.run(document, {runOnly: ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa", "best-practice"]})
+	.then(r => r.violations.map(v => ({ID: v.id, Help: v.help, Nodes: v.nodes.map(n => ({HTML: n.html}))})))`
+
 // accessible fails if axe finds something on the page.
 func (b *browser) accessible(where string) {
 	b.t.Helper()
@@ -168,16 +214,14 @@ func (b *browser) accessible(where string) {
 	if err != nil {
 		b.t.Fatal(err)
 	}
-	var found []struct {
+	type violation struct {
 		ID, Help string
 		Nodes    []struct{ HTML string }
 	}
 	for _, scheme := range []string{"light", "dark"} {
-		b.do(emulation.SetEmulatedMedia().WithFeatures([]*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: scheme}}),
-			chromedp.Evaluate(source+";0", nil),
-			chromedp.Evaluate(`axe.run(document, {runOnly: ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa", "best-practice"]}).then(r => r.violations.map(v => ({ID: v.id, Help: v.help, Nodes: v.nodes.map(n => ({HTML: n.html}))})))`,
-				&found, awaitPromise))
-		for _, v := range found {
+		b.prefer(scheme)
+		b.eval[chromedp.Void](source + ";0")
+		for _, v := range b.eval[[]violation](axeRun) {
 			b.t.Errorf("%s, %s: %s: %s: %.200s", where, scheme, v.ID, v.Help, v.Nodes[0].HTML)
 		}
 	}
@@ -191,8 +235,8 @@ func (b *browser) picture(name string) {
 		return
 	}
 	for _, scheme := range []string{"light", "dark"} {
-		var png []byte
-		b.do(emulation.SetEmulatedMedia().WithFeatures([]*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: scheme}}), chromedp.CaptureScreenshot(&png))
+		b.prefer(scheme)
+		png := b.get(chromedp.CaptureScreenshot())
 		if err := os.WriteFile(filepath.Join(dir, name+"-"+scheme+".png"), png, 0o644); err != nil {
 			b.t.Fatal(err)
 		}
@@ -246,7 +290,7 @@ func TestThePagesInABrowser(t *testing.T) {
 			b.picture(p.name)
 		}
 		b.open("/infra")
-		b.do(chromedp.Click(`//a[contains(text(), "/etc/ssh/sshd_config")]`, chromedp.BySearch))
+		b.do(chromedp.Click(chromedp.Search(`//a[contains(text(), "/etc/ssh/sshd_config")]`)))
 		b.shows(".diff")
 		if text := b.text("main"); !strings.Contains(text, "+PermitRootLogin no") || !strings.Contains(text, "gyrum fleet approve --change ") {
 			t.Errorf("the change: %s", text)
@@ -266,11 +310,9 @@ func TestThePagesInABrowser(t *testing.T) {
 		if text := b.text("h1"); !strings.Contains(text, "match") {
 			t.Error(text)
 		}
-		var rows int
-		b.do(chromedp.Evaluate(`document.querySelectorAll("tbody tr").length`, &rows))
+		rows := b.eval[int](`document.querySelectorAll("tbody tr").length`)
 		if rows == 0 || strings.Contains(b.text("table"), "web-") {
-			var query string
-			b.do(chromedp.Evaluate(`location.search`, &query))
+			query := b.eval[string](`location.search`)
 			t.Errorf("%s: %d rows: %s", query, rows, b.text("main"))
 		}
 	})
@@ -278,15 +320,14 @@ func TestThePagesInABrowser(t *testing.T) {
 	t.Run("live", func(t *testing.T) {
 		b := b.in(t)
 		b.open("/infra/hosts?q=host:web-2")
-		b.do(chromedp.Focus("tbody a", chromedp.ByQuery))
+		b.do(chromedp.Focus(chromedp.CSS("tbody a")))
 		r := s.report(0) // what web-1 has
 		r.Host, r.Number = "web-2", 2
 		begun := time.Now()
 		publish(t, f.broker.Conn, r)
 		b.await(`document.querySelector("#host-web-2").textContent.includes("differs")`)
 		t.Logf("visible after %v", time.Since(begun))
-		var focused bool
-		if b.do(chromedp.Evaluate(`document.activeElement.textContent === "web-2"`, &focused)); !focused {
+		if !b.eval[bool](`document.activeElement.textContent === "web-2"`) {
 			t.Error("the reader's place was lost")
 		}
 		b.accessible("after a change")
@@ -296,13 +337,13 @@ func TestThePagesInABrowser(t *testing.T) {
 		b := b.in(t)
 		b.open("/infra")
 		for at := ""; at != "/etc/ssh/sshd_config"; {
-			b.do(chromedp.KeyEvent("j"), chromedp.Evaluate(`document.activeElement.textContent`, &at))
+			b.do(chromedp.KeyEvent("j"))
+			at = b.eval[string](`document.activeElement.textContent`)
 		}
 		b.do(chromedp.KeyEvent(kb.Enter))
 		b.await(`document.querySelector(".command") !== null`)
 		b.tab(".command")
-		var command string
-		b.do(chromedp.Evaluate(`document.activeElement.textContent`, &command))
+		command := b.eval[string](`document.activeElement.textContent`)
 		if out, err := f.run(command + " --yes --why 'no root logins' --soak 0s --waves 1,50%,100%"); err != nil || !strings.Contains(out, "the rollout has begun") {
 			t.Fatalf("%s: %v: %s", command, err, out)
 		}
@@ -334,11 +375,10 @@ func TestThePagesInABrowser(t *testing.T) {
 			return slices.ContainsFunc(v.Changes, func(c view.Change) bool { return len(c.Diff) > 10_000 })
 		})
 		b.open("/infra/hosts/" + r.Host)
-		b.do(chromedp.Evaluate(`document.querySelector("#item-0 a").click()`, nil))
+		b.eval[chromedp.Void](`document.querySelector("#item-0 a").click()`)
 		b.await(`document.readyState === "complete" && document.querySelector("#what") !== null`)
-		var took float64
-		var open bool
-		b.do(chromedp.Evaluate(`performance.getEntriesByType("navigation")[0].domContentLoadedEventEnd`, &took), chromedp.Evaluate(`document.querySelector("details").open`, &open))
+		took := b.eval[float64](`performance.getEntriesByType("navigation")[0].domContentLoadedEventEnd`)
+		open := b.eval[bool](`document.querySelector("details").open`)
 		t.Logf("the page was there after %.0f ms", took)
 		if text := b.text("details summary"); open || text != "10000 changed lines" {
 			t.Errorf("%s, open: %v", text, open)
@@ -348,23 +388,25 @@ func TestThePagesInABrowser(t *testing.T) {
 	t.Run("small and large screens", func(t *testing.T) {
 		b := b.in(t)
 		for _, width := range []int64{320, 3840} {
-			b.do(emulation.SetDeviceMetricsOverride(width, 800, 1, width < 500))
+			b.send(emulation.SetDeviceMetricsOverride, emulation.SetDeviceMetricsOverrideParams{
+				Width: width, Height: 800, DeviceScaleFactor: 1, Mobile: width < 500,
+			})
 			for _, path := range []string{"/infra", "/infra/hosts", "/infra/hosts/web-1", "/infra/hosts/web-2", "/infra/events", "/infra/rollouts"} {
 				b.open(path)
-				var wider int
-				if b.do(chromedp.Evaluate(`document.documentElement.scrollWidth - innerWidth`, &wider)); wider > 0 {
+				wider := b.eval[int](`document.documentElement.scrollWidth - innerWidth`)
+				if wider > 0 {
 					t.Errorf("%s is %d pixels wider than a screen of %d", path, wider, width)
 				}
 			}
 			b.picture(fmt.Sprintf("wide-%d", width))
 		}
-		b.do(emulation.ClearDeviceMetricsOverride())
+		b.send(emulation.ClearDeviceMetricsOverride, cdp.Empty{})
 	})
 
 	t.Run("without scripts", func(t *testing.T) {
 		b := b.in(t)
-		b.do(emulation.SetScriptExecutionDisabled(true))
-		defer b.do(emulation.SetScriptExecutionDisabled(false))
+		b.send(emulation.SetScriptExecutionDisabled, emulation.SetScriptExecutionDisabledParams{Value: true})
+		defer b.send(emulation.SetScriptExecutionDisabled, emulation.SetScriptExecutionDisabledParams{Value: false})
 		b.open("/infra/hosts?q=state:drift")
 		b.do(click("tbody a"))
 		b.shows("aside")
@@ -384,5 +426,3 @@ func (b *browser) in(t *testing.T) *browser {
 	other.t = t
 	return &other
 }
-
-func awaitPromise(p *runtime.EvaluateParams) *runtime.EvaluateParams { return p.WithAwaitPromise(true) }

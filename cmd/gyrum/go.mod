@@ -1,24 +1,24 @@
 module gyrum.ai/cmd/gyrum
 
-go 1.26.0
+go 1.27.0
 
 require (
-	filippo.io/age v1.3.2
-	github.com/klauspost/compress v1.21.0
+	filippo.io/age v1.4.0
+	github.com/klauspost/compress v1.21.1
 	github.com/rogpeppe/go-internal v1.16.0
 	github.com/spf13/cobra v1.10.2
-	github.com/spf13/pflag v1.0.10
+	github.com/spf13/pflag v1.1.0
 	golang.org/x/crypto v0.62.0
 	golang.org/x/sys v0.51.0
 	golang.org/x/term v0.49.0
+	gopkg.in/yaml.v3 v3.0.1
 	gyrum.ai/cue v0.0.0
 	gyrum.ai/engine v0.0.0
 	gyrum.ai/fleet v0.0.0
+	gyrum.ai/internal v0.0.0
 	gyrum.ai/plugins v0.0.0
 	pgregory.net/rapid v1.3.0
 )
-
-require mvdan.cc/sh/v3 v3.15.0 // indirect
 
 require (
 	filippo.io/edwards25519 v1.2.0 // indirect
@@ -26,16 +26,15 @@ require (
 	github.com/coreos/go-systemd/v22 v22.8.0 // indirect
 	github.com/godbus/dbus/v5 v5.2.4 // indirect
 	github.com/inconshreveable/mousetrap v1.1.0 // indirect
-	github.com/landlock-lsm/go-landlock v0.11.2 // indirect
-	github.com/nats-io/nkeys v0.4.17 // indirect
+	github.com/landlock-lsm/go-landlock v0.11.3 // indirect
+	github.com/nats-io/nkeys v0.5.1 // indirect
 	github.com/oklog/ulid/v2 v2.1.2 // indirect
 	github.com/tetratelabs/wazero v1.12.0 // indirect
 	github.com/ulikunitz/xz v0.5.18 // indirect
 	golang.org/x/mod v0.44.0 // indirect
 	golang.org/x/tools v0.54.0 // indirect
-	gopkg.in/yaml.v3 v3.0.1
-	gyrum.ai/internal v0.0.0
 	kernel.org/pub/linux/libs/security/libcap/psx v1.2.78 // indirect
+	mvdan.cc/sh/v3 v3.15.0 // indirect
 )
 
 replace (

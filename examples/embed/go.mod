@@ -1,6 +1,6 @@
 module gyrum.ai/examples/embed
 
-go 1.26.0
+go 1.27.0
 
 require (
 	gyrum.ai/engine v0.0.0
@@ -8,12 +8,12 @@ require (
 )
 
 require (
-	filippo.io/age v1.3.2 // indirect
+	filippo.io/age v1.4.0 // indirect
 	filippo.io/hpke v0.4.0 // indirect
 	github.com/coreos/go-systemd/v22 v22.8.0 // indirect
 	github.com/godbus/dbus/v5 v5.2.4 // indirect
-	github.com/klauspost/compress v1.21.0 // indirect
-	github.com/landlock-lsm/go-landlock v0.11.2 // indirect
+	github.com/klauspost/compress v1.21.1 // indirect
+	github.com/landlock-lsm/go-landlock v0.11.3 // indirect
 	github.com/oklog/ulid/v2 v2.1.2 // indirect
 	github.com/tetratelabs/wazero v1.12.0 // indirect
 	github.com/ulikunitz/xz v0.5.18 // indirect

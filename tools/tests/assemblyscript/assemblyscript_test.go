@@ -11,13 +11,13 @@ import (
 )
 
 // compilerVersion is the version of the compiler in the npm registry.
-const compilerVersion = "0.28.4"
+const compilerVersion = "0.28.21"
 
 // compiler returns the path of the compiler. npm installs it once, into a cache folder.
 func compiler() (string, error) {
 	for _, program := range []string{"node", "npm"} {
 		if _, err := exec.LookPath(program); err != nil {
-			return "", fmt.Errorf("%w; Debian has it in the packages nodejs and npm", err)
+			return "", fmt.Errorf("%w; install Node.js 26", err)
 		}
 	}
 	cache, err := os.UserCacheDir()

@@ -15,7 +15,7 @@ import (
 
 // serverVersion is the version of the YAML language server that the tests were written with. VS Code's YAML extension
 // has the same one.
-const serverVersion = "1.19.2"
+const serverVersion = "2.0.0"
 
 // server is the command that runs the language server. When it is nil, reason says why in one line.
 var (
@@ -36,7 +36,7 @@ func TestMain(m *testing.M) {
 func find() ([]string, string) {
 	node, err := exec.LookPath("node")
 	if err != nil {
-		return nil, "node is not installed; Debian has it in the packages nodejs and npm"
+		return nil, "node is not installed; install Node.js 26"
 	}
 	cache, err := os.UserCacheDir()
 	if err != nil {
