@@ -69,6 +69,9 @@ func (a Applied) DroppedAccess(hostName string, resources []drift.Resource, decl
 		switch access := baseline.AccessOf(&r); {
 		case access == baseline.LoginLines:
 			working, closed, err := logins.undeclaredLines(&r, declaredFiles, declared())
+			if x.hasRestored(f.realPath(r.Text("path"))) && !r.Traits().Shared {
+				working, closed = withoutOwnKeys(working, seen.FileKeys), withoutOwnKeys(closed, seen.FileKeys)
+			}
 			if len(working)+len(closed) == 0 && err == nil {
 				continue
 			}
@@ -90,6 +93,13 @@ func (a Applied) DroppedAccess(hostName string, resources []drift.Resource, decl
 // hasRemoved reports whether the last change of a file was its removal.
 func (x *appliedIndex) hasRemoved(file string) bool {
 	return x.Things[string(drift.File)+":"+file].PrunedBy != ""
+}
+
+// hasRestored reports whether the last change of a file was an undo. A file with a secret does not
+// count, because the keys that it declared are not recorded.
+func (x *appliedIndex) hasRestored(file string) bool {
+	entry := x.Things[string(drift.File)+":"+file]
+	return entry.IsRestored && !entry.HasSecrets
 }
 
 // knownAccess returns the last declarations of all access, by baseline.KeyOf.

@@ -37,7 +37,7 @@ type Applied struct {
 }
 
 // indexEdition changes when the index gets a field that must be filled from all runs.
-const indexEdition = 5
+const indexEdition = 6
 
 // appliedIndex is the cached index.
 type appliedIndex struct {
@@ -71,6 +71,8 @@ type indexed struct {
 	PrunedBy string `json:",omitempty"`
 	// LostLogin is set for an account whose login gyrum has ended, and Listed once a cleanup has dealt with the thing.
 	LostLogin, Listed bool `json:",omitempty"`
+	// IsRestored is set if an undo has changed it last.
+	IsRestored bool `json:",omitempty"`
 }
 
 func (t *thing) indexKey() string { return string(t.Kind) + ":" + t.key() }
@@ -298,6 +300,7 @@ func (t *thing) indexEntry(was indexed) indexed {
 	entry := indexed{Kind: t.Kind, Name: t.Name, ID: t.id, DeclaredAs: cmp.Or(t.declaredAs, was.DeclaredAs)}
 	isOwnDoing := t.pruned || t.declaredAs == ""
 	entry.LostLogin = isOwnDoing && t.hasEnded()
+	entry.IsRestored = t.byUndo
 	if t.declaredAs == "" { // what gyrum generates for an undo or a cleanup is no declaration
 		entry.Access, entry.HasSecrets, entry.Delivers = was.Access, was.HasSecrets, was.Delivers
 		return entry

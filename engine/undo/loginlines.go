@@ -9,6 +9,7 @@ import (
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/internal/format/authorizedkeys"
+	"gyrum.ai/engine/internal/history/baseline"
 	"gyrum.ai/internal/sudoers"
 )
 
@@ -48,6 +49,15 @@ func (l *logins) undeclaredLines(
 		return nil, nil, err
 	}
 	return working, closed, errors.Join(err, l.unknown)
+}
+
+// withoutOwnKeys omits the SSH keys that no file of a catalog has declared. If an undo has brought
+// such a key back, it is the host's own, and nobody has deleted it.
+func withoutOwnKeys(lines []string, declared baseline.FileKeys) []string {
+	return slices.DeleteFunc(lines, func(line string) bool {
+		_, wasDeclared := declared[authorizedkeys.Blob(line)]
+		return isKeyLine(line) && !wasDeclared
+	})
 }
 
 // filesByBaseName returns the resources that own a file or a part of one, by the name of that file.
