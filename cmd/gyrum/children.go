@@ -42,6 +42,7 @@ var children = []child{
 	{plain: rehearse.Serve},     // a copy of the machine
 	{plain: ansiblerun.Serve},   // Ansible or the proof of its roles inside that copy
 	{plain: dryrun.Serve},       // a command inside that copy
+
 	{plain: query("serve-postgres-query", host.ServePostgres)}, // gyrum-postgres@.service
 	{plain: query("serve-firewall-query", serveFirewall)},      // gyrum-firewall@.service
 	{argument: hostagent.PatchOrderArgument, values: 1, run: servePatchOrder},

@@ -71,8 +71,19 @@ func printHelp(cmd *cobra.Command, _ []string) {
 
 // printFullHelp prints cobra's own help.
 func printFullHelp(cmd *cobra.Command) {
+	cmd.LocalFlags().VisitAll(hideSwitchValues)
+	cmd.InheritedFlags().VisitAll(hideSwitchValues)
+
 	standard := new(cobra.Command).HelpFunc()
 	standard(cmd, nil)
+}
+
+// hideSwitchValues keeps pflag from printing "[=true|false]" after a flag, which it does for each
+// value with the method IsBoolFlag.
+func hideSwitchValues(flag *pflag.Flag) {
+	if flag.Value.Type() == "bool" {
+		flag.Value = struct{ pflag.Value }{flag.Value}
+	}
 }
 
 func (h briefHelp) print(w io.Writer, cmd *cobra.Command) {
@@ -83,6 +94,7 @@ func (h briefHelp) print(w io.Writer, cmd *cobra.Command) {
 		for _, name := range group.names {
 			flags.AddFlag(cmd.Flags().Lookup(name))
 		}
+		flags.VisitAll(hideSwitchValues)
 		fmt.Fprintf(w, "\n%s:\n%s", group.title, flags.FlagUsagesWrapped(helpWidth))
 	}
 	fmt.Fprintf(w, "\n\"gyrum help all %s\" has the rules, the exit codes and every flag.\n", strings.TrimPrefix(cmd.CommandPath(), "gyrum "))

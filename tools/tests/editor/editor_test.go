@@ -129,7 +129,7 @@ func TestCompletionOffersWhatMayBeWritten(t *testing.T) {
 		},
 		{
 			name: "a new role", text: "^",
-			want: [][3]string{{"role", "role: ", "The role's name"}, {"version", "version: ${1:1}", ""}, {"requires", "", "Roles that must be on the same host"}},
+			want: [][3]string{{"role", "role: ", "The role's name"}, {"version", "version: 1", ""}, {"requires", "", "Roles that must be on the same host"}},
 		},
 		{
 			name: "a reference to a secret", text: head + "  - type: file\n    path: /a\n    content:\n      ^\n",
@@ -208,7 +208,7 @@ func TestMistakesAreFlaggedWhereTheyAre(t *testing.T) {
 		{"a word in place of a number", "role: app\nversion: one\nresources: []\n", []string{`2: Incorrect type. Expected "integer"`}},
 		{"a word in place of a boolean", head + "  - type: systemd_unit\n    name: a.service\n    enabled: yes please\n", []string{"6: write true or false, without quotes"}},
 		{"a path that is not absolute", head + "  - type: file\n    path: a\n    content: x\n", []string{"5: write an absolute path"}},
-		{"a type that is missing", head + "  - name: a\n", []string{`4: Missing property "type"`}},
+		{"a type that is missing", head + "  - name: a\n", []string{"4: write a resource: a mapping with type"}},
 		{"no content", head + "  - type: file\n    path: /a\n", []string{`4: Missing property "content"`}},
 		{"content and source", head + "  - type: file\n    path: /a\n    content: x\n    source: a\n", []string{"7: content and source together; keep one"}},
 		{"a version of what is absent", head + "  - type: package\n    name: curl\n    version: \"1.2\"\n    state: absent\n", []string{"7: a version together with state: absent"}},

@@ -1,5 +1,7 @@
 package hosts
 
+//lint:file-ignore SA1019 gyrum's age keys are X25519 keys
+
 import (
 	"bytes"
 	"encoding/base64"

@@ -39,7 +39,9 @@ func TestFrames(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if pong, err := ws.ReadFrame(client); err != nil || pong.Header.OpCode != ws.OpPong || string(pong.Payload) != "ping" {
+		want := ws.MustCompileFrame(ws.NewPongFrame([]byte("ping")))
+		pong := make([]byte, len(want))
+		if _, err := io.ReadFull(client, pong); err != nil || string(pong) != string(want) {
 			t.Errorf("the answer to a ping: %+v, %v", pong, err)
 		}
 		_ = ws.WriteFrame(client, last) // the relay may close after the header

@@ -72,6 +72,7 @@ func EnsureKey(file, extra string) (public string, err error) {
 	text := string(raw)
 	if errors.Is(err, fs.ErrNotExist) {
 		var key *age.X25519Identity
+		//lint:ignore SA1019 recipients are SSH and X25519 keys, and age does not mix hybrid ones in
 		if key, err = age.GenerateX25519Identity(); err == nil {
 			text = fmt.Sprintf("# public key: %s\n%s\n", key.Recipient(), key)
 		}

@@ -80,9 +80,11 @@ func parseLine(line string) (Recipient, error) {
 
 // parseKey parses a public key. Its error does not quote the text, which may be a private key.
 func parseKey(key string) (age.Recipient, error) {
+	//lint:ignore SA1019 recipients are SSH and X25519 keys, and age does not mix hybrid ones in
 	if r, err := age.ParseX25519Recipient(key); err == nil {
 		return r, nil
 	}
+	//lint:ignore SA1019 recipients are SSH and X25519 keys, and age does not mix hybrid ones in
 	if r, err := agessh.ParseRecipient(key); err == nil {
 		return r, nil
 	}

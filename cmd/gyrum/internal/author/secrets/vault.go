@@ -286,6 +286,7 @@ func (v *Vault) decrypt(sealed []byte) ([]byte, error) {
 func (v *Vault) PoolKey(pool string) (string, error) {
 	file := poolDir + pool + ".age"
 	if v.Key(Pool, pool) == "" {
+		//lint:ignore SA1019 recipients are SSH and X25519 keys, and age does not mix hybrid ones in
 		key, err := age.GenerateX25519Identity()
 		if err != nil {
 			return "", err

@@ -61,6 +61,7 @@ func (q *Request) Seal(value []byte) ([]byte, error) {
 	if q.SecretsTo == "" {
 		return nil, errors.New("you have no key for its new secret (--identity), or the file recipients lacks it")
 	}
+	//lint:ignore SA1019 the protocol between controller and host has X25519 keys
 	to, err := age.ParseX25519Recipient(q.SecretsTo)
 	if err != nil {
 		return nil, err
@@ -109,6 +110,7 @@ func AskForSecrets(dir string, q *Request, id *secrets.Identity, user string) (*
 	if id == nil || len(v.People) > 0 && !slices.ContainsFunc(v.People, func(p secrets.Recipient) bool { return strings.HasPrefix(p.Key+" ", id.Public+" ") }) {
 		return nil, nil
 	}
+	//lint:ignore SA1019 the protocol between controller and host has X25519 keys
 	key, err := age.GenerateX25519Identity()
 	if err != nil {
 		return nil, err

@@ -213,6 +213,7 @@ func (c *Client) sendOrder(s *session, t *Target, r Request) (age.Recipient, err
 	if greeting.Build != c.Build {
 		return nil, fmt.Errorf("%s is not the same version as this gyrum; %s", p.path, howToGetPrograms)
 	}
+	//lint:ignore SA1019 the protocol between controller and host has X25519 keys
 	key, err := age.ParseX25519Recipient(greeting.Key)
 	if err != nil {
 		return nil, errors.New("the host sent an invalid key")

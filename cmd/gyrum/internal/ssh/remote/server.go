@@ -59,6 +59,7 @@ func (s *Server) dataDir() string { return filepath.Join(s.StateDir, "ssh") }
 func (s *Server) Serve(ctx context.Context, in io.Reader, out io.Writer) (err error) {
 	s.in, s.out = bufio.NewReader(in), json.NewEncoder(out)
 	defer s.release()
+	//lint:ignore SA1019 the protocol between controller and host has X25519 keys
 	if s.key, err = age.GenerateX25519Identity(); err != nil {
 		return err
 	}
