@@ -149,8 +149,8 @@ func TestTheBuildRefusesALibraryThatNeedsTheScheduler(t *testing.T) {
 
 func TestOnlyListedSeriesAreTested(t *testing.T) {
 	for version, want := range map[string]bool{
-		"go1.26.0": true, "go1.26.8 X:nodwarf5": true, "go1.26.8-X:nodwarf5": true,
-		"go1.99.0": false, "go1.2.6": false, "go1.260.0": false, "devel go1.26-0123abc": false, "": false,
+		"go1.27.0": true, "go1.27.8 X:nodwarf5": true, "go1.27.8-X:nodwarf5": true,
+		"go1.99.0": false, "go1.2.6": false, "go1.270.0": false, "devel go1.27-0123abc": false, "": false,
 	} {
 		if isTested(version) != want {
 			t.Errorf("%q: want %v", version, want)
