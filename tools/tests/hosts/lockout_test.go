@@ -15,7 +15,9 @@ import (
 type outside struct{ *managed }
 
 // outsideReset stops ssh.service before it enables it, because systemd may lose a running service that gains an alias.
-const outsideReset = `! command -v ufw >/dev/null || ufw --force reset >/dev/null; nft flush ruleset; rm -rf /etc/gyrum-nftables /etc/ssh/sshd_config.d/port.conf /etc/sudoers.d/z /etc/systemd/system/ssh.socket.d
+// ufw names its backups by the second, and refuses a reset if one exists.
+const outsideReset = `rm -f /etc/ufw/*.rules.*
+! command -v ufw >/dev/null || ufw --force reset >/dev/null; nft flush ruleset; rm -rf /etc/gyrum-nftables /etc/ssh/sshd_config.d/port.conf /etc/sudoers.d/z /etc/systemd/system/ssh.socket.d
 cp /root/sshd_config /etc/ssh; cp /home/op/.ssh/id_ed25519.pub /etc/ssh/keys; rm -f /home/nopw/.ssh/authorized_keys
 systemctl daemon-reload; systemctl reset-failed; ! systemctl -q is-enabled ssh.socket || { systemctl disable -q --now ssh.socket; systemctl stop ssh.service; systemctl enable -q ssh.service; }
 systemctl restart ssh.service`
