@@ -92,7 +92,10 @@ func (r *Reader) presentRun(ctx context.Context, res *drift.Resource) (now succe
 	if err != nil {
 		return now, nil, err
 	}
-	now = successfulRun{Command: canonical.Digest(fmt.Appendf(nil, "%s\n%s\n%q\n%q", d.Run, d.Env, d.Cwd, d.User)), Inputs: map[string]string{}}
+
+	// Hosts have stored this digest. A missing json.RawMessage would print as null.
+	command := fmt.Appendf(nil, "%s\n%s\n%q\n%q", string(d.Run), string(d.Env), d.Cwd, d.User)
+	now = successfulRun{Command: canonical.Digest(command), Inputs: map[string]string{}}
 	others, now.Changes = map[string]string{}, map[string]string{}
 	note := func(id string, c InputChange) {
 		if c.At != 0 {
