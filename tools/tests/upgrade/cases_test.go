@@ -36,9 +36,12 @@ var stateCases = map[string]string{
 	"inputs": `mv state/input-changes.json .; gyrum check $at; mv input-changes.json state
 		gyrum apply --auto-confirm $at; test "$(cat count)" = "ran
 ran"`,
-	"validation": `install /bin/false validator; exits 1 gyrum apply --auto-confirm $at; grep 'refuses the files that an interrupted apply wrote' said
-		install /bin/true validator; exits 2 gyrum apply --auto-confirm $at; test ! -e state/validation-due.json
-		grep 'as declared, 1 problem' said; grep problem:run-unfinished:command:install said`,
+	// 0.3.0 did not record that the command was killed.
+	"validation": `code=2; test -e state/commands-unfinished.json || code=0
+		install /bin/false validator; exits 1 gyrum apply --auto-confirm $at
+		grep 'refuses the files that an interrupted apply wrote' said
+		install /bin/true validator; exits $code gyrum apply --auto-confirm $at; test ! -e state/validation-due.json
+		test $code = 0 || { grep 'as declared, 1 problem' said; grep problem:run-unfinished:command:install said; }`,
 	// The interrupted upgrade has lost the mark, changed a file and stopped a service. A patch without the record would leave all three.
 	"patch": `apt-get install -y -qq with-conf=1.0; echo changed >file; systemctl stop site
 		gyrum patch --auto-confirm --versions with-conf=2.0 $at
