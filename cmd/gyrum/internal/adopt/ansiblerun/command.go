@@ -7,6 +7,7 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"time"
 
 	"gyrum.ai/cmd/gyrum/internal/adopt/hostscan"
 	"gyrum.ai/cmd/gyrum/internal/rehearse/dryrun"
@@ -21,6 +22,9 @@ const scriptModule = "command-line"
 type scriptOutcome struct {
 	// earlier has the machine's content of the files that the command wrote.
 	earlier map[string]string
+	// text is the command line, with its input and its scripts.
+	text    string
+	started time.Time
 }
 
 var errNothingToDeclare = errors.New("the command changed nothing that a role can declare")
@@ -42,7 +46,6 @@ func SaveCommand(ctx context.Context, run *dryrun.DryRun, role, host string, dec
 		return nil, err
 	}
 
-	warnOfPossibleData(progress, first, run.Recording.Text)
 	result.NotCompared = append(result.NotCompared, Finding{Subject: "other hosts", Detail: "the role lacks what this machine had already, and replaces the whole content of its files"})
 	for _, findings := range [][]Finding{result.Differences, result.NotConverted, result.NotCompared} {
 		for i := range findings {
@@ -58,7 +61,8 @@ func SaveCommand(ctx context.Context, run *dryrun.DryRun, role, host string, dec
 // recordingOf describes a command as if it were a playbook. It runs outside the copy.
 func recordingOf(c *dryrun.Recording, host string) *recording {
 	r := &recording{Host: host, Initial: c.Before.Facts, State: c.After, Contents: c.Contents, Unknown: c.Unknown,
-		UnitNames: map[string]string{}, Script: &scriptOutcome{earlier: map[string]string{}}}
+		UnitNames: map[string]string{},
+		Script:    &scriptOutcome{earlier: map[string]string{}, text: c.Text, started: c.Started}}
 	for _, p := range c.Phases {
 		s := &step{Files: p.Files, Changes: p.Changes, Foreign: p.Foreign, TouchedData: p.TouchedData, RebuiltLibraries: p.RebuiltLibraries}
 		if p.Apt != "" {

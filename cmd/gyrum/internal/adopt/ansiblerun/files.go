@@ -210,6 +210,10 @@ func (d *deriver) declareFile(path string, e hostscan.Entry, h *history, s *step
 		return lines
 	}
 	whole := lines == nil && len(h.writers) > 0
+	if whole && d.mayBeData(path) {
+		d.refuse(s, path, possibleData)
+		return nil
+	}
 	if whole && !d.mayOwn(path, h) {
 		return nil
 	}

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"syscall"
+	"time"
 
 	"gyrum.ai/cmd/gyrum/internal/adopt/hostscan"
 	"gyrum.ai/cmd/gyrum/internal/rehearse/copyjob"
@@ -19,7 +20,8 @@ import (
 
 // Recording is what a copy observed while a command ran.
 type Recording struct {
-	Exit int
+	Exit    int
+	Started time.Time
 	// Program is the name of the command. Text is its command line, with its input and the scripts that it names.
 	Program, Text string
 	Before, After hostscan.State
@@ -118,6 +120,7 @@ func fifo(path string) (*os.File, error) {
 }
 
 func (r *recorder) start(c *script) error {
+	r.Started = time.Now()
 	r.Program = c.name()
 	r.Text = c.text()
 	if c.Services {
