@@ -3,6 +3,7 @@ package containers
 import (
 	"context"
 	"fmt"
+	"net/netip"
 	"os"
 	"path"
 	"slices"
@@ -74,6 +75,9 @@ func (f Firewall) Warnings(ctx context.Context, res *drift.Resource, observed []
 		found = append(found, drift.Reason{Code: "firewall-gap", Text: "ports that Docker publishes bypass the input chain: " +
 			strings.Join(livestate.Abridged(ports), ", ") + "; publish them on 127.0.0.1, filter them in a forward chain, or accept them if they are public"})
 	}
+	if len(ports) > 0 {
+		found = append(found, f.skippedBridges(ctx, state.Containers, tables)...)
+	}
 	if action != nil && f.flushes(res, observed, action) && !f.restartsDocker(res) && f.hasDockersRules(ctx) {
 		found = append(found, drift.Reason{Code: "firewall-gap", Text: "flush ruleset would delete Docker's rules, and containers would lose their " +
 			"network until Docker restarts; declare your rules as an nftables_table, or add " + res.ID + " to restart_on of " + docker.Service})
@@ -124,6 +128,43 @@ func closedPorts(all []docker.Container, tables []string) (closed []string) {
 	return slices.Compact(closed)
 }
 
+// bridgeOption is the option of a network that names its bridge.
+const bridgeOption = "com.docker.network.bridge.name"
+
+// skippedBridges returns a warning for each container whose closed ports are published on a bridge
+// that the tables do not recognize.
+func (f Firewall) skippedBridges(ctx context.Context, all []docker.Container, tables []string) (found []drift.Reason) {
+	for _, c := range all {
+		ports := closedPorts([]docker.Container{c}, tables)
+		if len(ports) == 0 {
+			continue
+		}
+
+		i := slices.IndexFunc(c.Networks, func(network string) bool { return f.skips(ctx, tables, network) })
+		if i >= 0 {
+			text := fmt.Sprintf("the forward chain does not recognize the bridge of Docker's network %s, so it "+
+				"cannot close %s; remove the network's option %s, or choose a name that begins with docker",
+				c.Networks[i], strings.Join(livestate.Abridged(ports), ", "), bridgeOption)
+			found = append(found, drift.Reason{Code: "firewall-gap", Text: text})
+		}
+	}
+	return found
+}
+
+// skips reports whether a network has a bridge with a chosen name that one of the tables skips.
+func (f Firewall) skips(ctx context.Context, tables []string, name string) bool {
+	network, err := f.Docker.Shared(ctx, docker.Network, name)
+	if err != nil || network == nil || network.Internal || network.Options[bridgeOption] == "" {
+		return false
+	}
+
+	return slices.ContainsFunc(network.IPAM.Config, func(s docker.Subnet) bool {
+		subnet, err := netip.ParsePrefix(s.Subnet)
+		skips := func(rules string) bool { return nftables.SkipsBridge(rules, network.Options[bridgeOption], subnet) }
+		return err == nil && subnet.Addr().Is4() && slices.ContainsFunc(tables, skips)
+	})
+}
+
 // filtersForwarding reports whether somebody has loaded rules for the packets that Docker forwards.
 func (f Firewall) filtersForwarding(ctx context.Context) bool {
 	if ufw.ParseLive(f.list(ctx, firewall.Query{Kind: firewall.IPTables})).FiltersDocker() {
@@ -164,7 +205,7 @@ func (f Firewall) flushes(res *drift.Resource, observed []byte, action *drift.De
 	case drift.Unit:
 		return f.jobFlushes(name, jobOf(observed, action))
 	case drift.File:
-		return action.Verb == drift.Write && nftables.Flushes(f.planned(name))
+		return action.Verb == drift.Write && declares.Content(res) && nftables.Flushes(f.planned(name))
 	}
 	script := declares.Script(res)
 	job := unitJob().FindStringSubmatch(script)

@@ -1,6 +1,8 @@
 package nftables
 
 import (
+	"net/netip"
+	"slices"
 	"strings"
 
 	"gyrum.ai/internal/lazy"
@@ -13,6 +15,10 @@ var (
 	bySource    = lazy.Regexp(`\bsaddr\b`)
 	byInterface = lazy.Regexp(`\biif(name)?\b`)
 	flushAll    = lazy.Regexp(`\bflush\s+ruleset(\s+ip)?[ \t]*($|[;\n"'&|])`)
+	toBridge    = lazy.Regexp(`\boifname\s+"([^"*]+)(\*?)"`)
+	toNetworks  = lazy.Regexp(`\bip\s+daddr\s+` + operand)
+	prefixText  = lazy.Regexp(`[\d.]+/\d+`)
+	onlyDNAT    = lazy.Regexp(`\bct\s+status\s+dnat\b.*\b(jump|goto)\b`)
 	swapUDP     = strings.NewReplacer("tcp", "udp", "udp", "tcp")
 )
 
@@ -69,4 +75,29 @@ func FiltersForwarding(rules string) bool {
 		}
 	}
 	return false
+}
+
+// SkipsBridge reports whether a table's rules filter published ports only on the bridges that they
+// choose, and have neither the name nor the subnet of this one.
+func SkipsBridge(rules, name string, subnet netip.Prefix) bool {
+	code := withoutComments(rules)
+	names := toBridge().FindAllStringSubmatch(code, -1)
+	if len(names) == 0 || !onlyDNAT().MatchString(code) {
+		return false
+	}
+
+	for _, m := range names {
+		isPattern := m[2] == "*"
+		if name == m[1] || (isPattern && strings.HasPrefix(name, m[1])) {
+			return false
+		}
+	}
+
+	hasSubnet := func(text string) bool {
+		network, err := netip.ParsePrefix(text)
+		return err == nil && network.Contains(subnet.Addr())
+	}
+	return !slices.ContainsFunc(toNetworks().FindAllStringSubmatch(code, -1), func(m []string) bool {
+		return slices.ContainsFunc(prefixText().FindAllString(m[1], -1), hasSubnet)
+	})
 }

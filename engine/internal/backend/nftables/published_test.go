@@ -1,6 +1,7 @@
 package nftables
 
 import (
+	"net/netip"
 	"strings"
 	"testing"
 	"text/template"
@@ -8,7 +9,8 @@ import (
 
 // rulesOfTheLibrary returns the rules of the role firewall with its defaults.
 func rulesOfTheLibrary(t *testing.T) string {
-	functions := template.FuncMap{"split": strings.Split, "replace": strings.ReplaceAll, "fail": t.Name}
+	split := func(separator, text string) []string { return strings.Split(text, separator) }
+	functions := template.FuncMap{"split": split, "replace": strings.ReplaceAll, "fail": t.Name}
 	parsed, err := template.New("rules.nft.tmpl").Funcs(functions).ParseFiles("../../../../cmd/gyrum/internal/author/starter/library/host-roles/firewall/files/rules.nft.tmpl")
 	if err != nil {
 		t.Fatal(err)
@@ -31,6 +33,24 @@ func TestTheVariableForSSHOpensNoPublishedPort(t *testing.T) {
 	} {
 		if Closes(rules, "tcp", "5433", true) != want {
 			t.Errorf("want %v for\n%s", want, rules)
+		}
+	}
+}
+
+func TestTheBridgesThatTheLibrarySkips(t *testing.T) {
+	const byHand = "chain f {\ntype filter hook forward priority 0; policy drop\noifname \"eth0\" accept\n}"
+	for _, c := range []struct {
+		rules, bridge, subnet string
+		skips                 bool
+	}{
+		{rulesOfTheLibrary(t), "docker0", "10.5.0.0/16", false},
+		{rulesOfTheLibrary(t), "docker-mail", "10.5.0.0/16", false},
+		{rulesOfTheLibrary(t), "br-mail", "172.22.1.0/24", false},
+		{rulesOfTheLibrary(t), "br-mail", "10.5.0.0/16", true},
+		{byHand, "br-mail", "10.5.0.0/16", false},
+	} {
+		if SkipsBridge(c.rules, c.bridge, netip.MustParsePrefix(c.subnet)) != c.skips {
+			t.Errorf("%s with %s: want %v", c.bridge, c.subnet, c.skips)
 		}
 	}
 }

@@ -1,8 +1,9 @@
 role: firewall
-version: 2
+version: 3
 description: A firewall for IPv4 and IPv6 that admits SSH and the ports that you list.
 values:
   # The open ports, by a name of your choice, such as {https: {port: 443}}. The ports of sshd are always open.
+  # List a port that Docker or Podman publishes by its number on the host.
   ports:
     "*":
       port: ~
