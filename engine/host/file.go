@@ -240,8 +240,8 @@ func (r *Reader) compared(have []byte, fits bool) matchReply {
 // declaredContent returns a function that reports whether a content is the declared one. Nothing fits a resource without
 // a content, such as one that is declared absent.
 func (r *Reader) declaredContent(ctx context.Context, res *drift.Resource) (func([]byte) bool, error) {
-	if ref, ok := res.Secrets["content"]; ok {
-		want, err := r.withheld.Value(ctx, r.withheld.InFile(res, "content"), ref, true)
+	if _, ok := res.Secrets["content"]; ok {
+		want, err := r.secretContent(ctx, res)
 		return want.Equal, err
 	}
 	if res.Content != nil && expands(res) {
@@ -320,8 +320,8 @@ func (w *Writer) replace(ctx context.Context, name string, q replaceRequest,
 
 // content returns the content that a file resource declares.
 func (r *Reader) content(ctx context.Context, res *drift.Resource) ([]byte, error) {
-	if ref, ok := res.Secrets["content"]; ok {
-		value, err := r.withheld.Value(ctx, r.withheld.InFile(res, "content"), ref, true)
+	if _, ok := res.Secrets["content"]; ok {
+		value, err := r.secretContent(ctx, res)
 		return value.Bytes(), err
 	}
 	if res.Content == nil {

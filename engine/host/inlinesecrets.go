@@ -15,6 +15,7 @@ import (
 	"gyrum.ai/engine/host/fault"
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/secret"
+	"gyrum.ai/engine/internal/manifest/declares"
 	"gyrum.ai/engine/internal/manifest/placeholder"
 )
 
@@ -61,6 +62,39 @@ func (r *Reader) expand(ctx context.Context, res *drift.Resource, text, fallback
 	return r.withheld.Text(ctx, place, expanded, err)
 }
 
+// secretContent returns the content of a file that is a secret, with the secrets of its placeholders.
+func (r *Reader) secretContent(ctx context.Context, res *drift.Resource) (secret.Value, error) {
+	place := r.withheld.InFile(res, "content")
+	if !declares.SecretTemplate(res) {
+		return r.withheld.Value(ctx, place, res.Secrets["content"], true)
+	}
+
+	expanded, unresolved := r.expandSecret(ctx, res)
+	text, err := r.withheld.Text(ctx, place, expanded, unresolved)
+	value := secret.NewValue([]byte(text))
+	r.known.Add(value)
+	return value, err
+}
+
+// expandSecret returns the text of a secret template with its secrets.
+func (r *Reader) expandSecret(ctx context.Context, res *drift.Resource) (string, error) {
+	ref := res.Secrets["content"]
+	template, err := r.cfg.Secrets.Resolve(ctx, ref)
+	if err != nil {
+		return "", err
+	}
+	values, err := r.secretValues(ctx, res)
+	if err != nil {
+		return "", err
+	}
+
+	text, err := placeholder.Expand(string(template.Bytes()), values, "")
+	if err != nil {
+		return "", fault.New(fault.SecretUnresolved, "in %s, %w; correct that text, or the field secrets", ref, err)
+	}
+	return text, nil
+}
+
 // expandLines expands a line or a block. It fails if the result could not be found again.
 func (r *Reader) expandLines(ctx context.Context, res *drift.Resource, text string, block bool, match *regexp.Regexp) (string, error) {
 	if !expands(res) {
@@ -81,7 +115,7 @@ func (r *Reader) expandLines(ctx context.Context, res *drift.Resource, text stri
 }
 
 // knowFormerSecrets makes the values known that files have in the places of secrets. A service may print them after a rotation.
-func (r *Reader) knowFormerSecrets() {
+func (r *Reader) knowFormerSecrets(ctx context.Context) {
 	for _, res := range r.ordered {
 		if len(res.Secrets) == 0 || !expands(res) {
 			continue
@@ -91,6 +125,9 @@ func (r *Reader) knowFormerSecrets() {
 			raw, _ := res.Content.Open() // the resource's item reports errors
 			earlier, _ := r.own.Read(r.templatePath(pathOf(res)), placeholder.MaxTemplate)
 			template = string(raw) + "\n" + string(earlier) // the catalog may have dropped a secret
+		} else if declares.SecretTemplate(res) {
+			value, _ := r.cfg.Secrets.Resolve(ctx, res.Secrets["content"]) // the resource's item reports errors
+			template = string(value.Bytes())
 		} else if res.Traits().Render == drift.RenderEntry {
 			template, key = res.Text("value"), res.Text("key")
 		}

@@ -2,9 +2,12 @@ package host
 
 import (
 	"context"
+	"strings"
 
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/host/secret"
 	"gyrum.ai/engine/internal/history/edits"
+	"gyrum.ai/engine/internal/manifest/placeholder"
 	"gyrum.ai/internal/manualedit"
 )
 
@@ -19,6 +22,29 @@ type editsHost struct{ liveReader }
 
 func (r editsHost) SecretValues(ctx context.Context, res *drift.Resource) (map[string]string, error) {
 	return r.secretValues(ctx, res)
+}
+
+func (r editsHost) HasPassword(ctx context.Context, text string) bool {
+	var passwords secret.Known
+	for _, res := range r.withSecrets {
+		for field, ref := range res.Secrets {
+			value, _ := r.cfg.Secrets.Resolve(ctx, ref) // the resource's item reports errors
+			if field == "content" && isText(value.Variable()) {
+				continue
+			}
+
+			passwords.Add(value)
+			for _, escaped := range placeholder.Forms(value.Variable()) {
+				passwords.Add(secret.NewValue([]byte(escaped)))
+			}
+		}
+	}
+	return passwords.Hide(text) != text
+}
+
+// isText reports whether the content of an encrypted file is neither a single password nor a key.
+func isText(content string) bool {
+	return strings.ContainsAny(content, " \n") && !strings.Contains(content, "-----BEGIN ")
 }
 
 func (r editsHost) Variables(ctx context.Context, res *drift.Resource) (map[string]edits.Variable, error) {

@@ -117,7 +117,7 @@ func (r *Reader) knowSecrets(ctx context.Context) *secret.Known {
 			_, _ = r.secretValues(ctx, res)
 		}
 	}
-	r.formerOnce.Do(r.knowFormerSecrets)
+	r.formerOnce.Do(func() { r.knowFormerSecrets(ctx) })
 	return r.known
 }
 

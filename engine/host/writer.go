@@ -269,7 +269,7 @@ func (w *Writer) remember(ctx context.Context) []error {
 	if _, err := secret.EnsureKey(w.own, w.r.cfg.StateDir); err != nil {
 		return []error{err}
 	}
-	w.r.formerOnce.Do(w.r.knowFormerSecrets)
+	w.r.formerOnce.Do(func() { w.r.knowFormerSecrets(ctx) })
 	if err := w.rememberSecrets(); err != nil {
 		return []error{err}
 	}

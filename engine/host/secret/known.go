@@ -20,6 +20,7 @@ const (
 type Known struct {
 	mu    sync.Mutex
 	texts [][]byte // the longest first
+	has   map[string]bool
 }
 
 // Add adds a value. A value of several lines is found by each line alone, since programs print parts of it.
@@ -34,15 +35,23 @@ func (k *Known) Add(v Value) {
 	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
+	if k.has == nil {
+		k.has = map[string]bool{}
+	}
+
+	before := len(k.texts)
 	for _, line := range lines {
 		for line = bytes.TrimSpace(line); len(line) >= least; line = line[min(len(line), maxText):] {
 			text := line[:min(len(line), maxText)]
-			if !slices.ContainsFunc(k.texts, func(known []byte) bool { return bytes.Equal(known, text) }) {
-				k.texts = append(slices.Clip(k.texts), bytes.Clone(text))
+			if !k.has[string(text)] {
+				k.has[string(text)] = true
+				k.texts = append(k.texts, bytes.Clone(text))
 			}
 		}
 	}
-	slices.SortStableFunc(k.texts, func(a, b []byte) int { return len(b) - len(a) })
+	if len(k.texts) > before {
+		slices.SortStableFunc(k.texts, func(a, b []byte) int { return len(b) - len(a) })
+	}
 }
 
 // snapshot returns the texts as they are now.

@@ -40,7 +40,7 @@ func TestPlaceholdersAgreeWithSecrets(t *testing.T) {
 		file + `state: absent`:                                                                "",
 		file + `content: "${secret:x}"`:                                                       "x is not declared",
 		file + `content: "${secrets:db}"`:                                                     "db is not used",
-		file + `content: {secret_ref: "exec:db"}`:                                             "db is not used",
+		file + `content: {secret_ref: "exec:db"}`:                                             "",
 		file + `content: "\n${secret:db|xml}"`:                                                "line 2 has a malformed placeholder",
 		line + `line: "a ${secret:db}"`:                                                       "needs match",
 		line + `block: "a ${secret:db}"`:                                                      "",

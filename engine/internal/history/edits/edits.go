@@ -17,6 +17,7 @@ import (
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/host/lines"
+	"gyrum.ai/engine/host/secret"
 	"gyrum.ai/engine/internal/format"
 	"gyrum.ai/engine/internal/format/ini"
 	"gyrum.ai/engine/internal/format/jsonfile"
@@ -40,6 +41,9 @@ type Host interface {
 	SecretValues(ctx context.Context, res *drift.Resource) (map[string]string, error)
 	// Hide replaces the declared secrets in a text.
 	Hide(ctx context.Context, text string) string
+	// HasPassword reports whether a text has a declared secret other than a line of an encrypted text.
+	HasPassword(ctx context.Context, text string) bool
+	ResolveSecret(ctx context.Context, ref drift.SecretRef) (secret.Value, error)
 }
 
 // Variable is a declared variable, whose value may be a secret.
@@ -236,8 +240,12 @@ func (f *finder) public(ctx context.Context, declared, edited string) (string, e
 	}
 	added := manualedit.NewLines(declared, edited)
 	searched := added + manualedit.DecodedWords(added)
-	if f.host.Hide(ctx, searched) != searched {
+	if f.host.HasPassword(ctx, searched) {
 		return "", errDeclaredSecret
+	}
+	if !f.plain && f.host.Hide(ctx, searched) != searched {
+		return "", errors.New("the edit has a line of an encrypted file, which may be a secret; " +
+			"if it is none, name the resource and add --plain")
 	}
 	if !f.plain && isClosed(f.res.Text("mode")) && manualedit.HasBareToken(added) {
 		return "", errors.New("a new line of this private file may be a password; if it is none, name the resource and add --plain")
@@ -250,6 +258,8 @@ func (f *finder) content(ctx context.Context, content []byte) error {
 	switch {
 	case isSecret && strings.TrimSpace(string(content)) == "":
 		return errors.New("the file is empty, and a secret cannot be")
+	case declares.SecretTemplate(f.res):
+		return f.secretTemplate(ctx, string(content))
 	case isSecret:
 		f.edit.Secret = &manualedit.Secret{Field: "content", Value: content}
 		return nil
@@ -267,6 +277,31 @@ func (f *finder) content(ctx context.Context, content []byte) error {
 	if edited != string(declared) {
 		content = []byte(edited)
 		f.edit.Content = &content
+	}
+	return nil
+}
+
+// secretTemplate keeps the edit of an encrypted text, with its placeholders.
+func (f *finder) secretTemplate(ctx context.Context, content string) error {
+	declared, err := f.host.ResolveSecret(ctx, f.res.Secrets["content"])
+	if err != nil {
+		return err
+	}
+	values, err := f.host.SecretValues(ctx, f.res)
+	if err != nil {
+		return err
+	}
+
+	template := string(declared.Bytes())
+	edited, err := placeholder.Restore(content, template, values)
+	if err != nil && !errors.Is(err, placeholder.ErrSecretAdded) { // a new secret is encrypted too
+		return err
+	}
+	if f.host.HasPassword(ctx, manualedit.NewLines(template, edited)) { // a rotation would miss it
+		return errDeclaredSecret
+	}
+	if edited != template {
+		f.edit.Secret = &manualedit.Secret{Field: "content", Value: []byte(edited)}
 	}
 	return nil
 }

@@ -226,7 +226,7 @@ func (s *Secrets) premises(ctx context.Context, res *drift.Resource, key secret.
 	hash := key.NewHash()
 	for _, field := range slices.Sorted(maps.Keys(res.Secrets)) {
 		ref := res.Secrets[field]
-		isComparedAlone := !strings.HasPrefix(field, "secrets.")
+		isComparedAlone := !strings.HasPrefix(field, "secrets.") && !declares.SecretTemplate(res)
 		if isComparedAlone || s.isWithheld(ref) {
 			continue
 		}

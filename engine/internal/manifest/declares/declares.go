@@ -79,6 +79,13 @@ func Content(res *drift.Resource) bool {
 // Placeholders reports whether a resource writes a text with placeholders for secrets.
 func Placeholders(res *drift.Resource) bool { return res.Field("secrets") != nil && !Absent(res) }
 
+// SecretTemplate reports whether the content of a file is a secret that has placeholders for other
+// secrets.
+func SecretTemplate(res *drift.Resource) bool {
+	_, isSecret := res.Secrets["content"]
+	return isSecret && len(res.Secrets) > 1 && Placeholders(res)
+}
+
 // Script returns the command line of a command, and "" for other resources.
 func Script(res *drift.Resource) string {
 	if !res.Traits().Reads("run_on") {

@@ -187,7 +187,11 @@ func (v *Vault) isOnlyForPostgreSQL(file string) bool {
 func (v *Vault) CheckPlaces(file string, value []byte, isAllowed bool) error {
 	v.noteAnswers(file)
 
-	places := distinct(catalog.UnfitLines(v.resources, file, string(value)))
+	decrypt := func(other string) []byte {
+		text, _ := v.Value(other) // without the key, only the plan of an apply can warn
+		return text
+	}
+	places := distinct(catalog.UnfitLines(v.resources, file, string(value), decrypt))
 	if len(places) == 0 {
 		return nil
 	}
@@ -195,7 +199,7 @@ func (v *Vault) CheckPlaces(file string, value []byte, isAllowed bool) error {
 		strings.Join(places, ", ") + "; " + advice.UnescapedSecret
 
 	old, err := v.Value(file)
-	if err == nil && !isAllowed && len(catalog.UnfitLines(v.resources, file, string(old))) == 0 {
+	if err == nil && !isAllowed && len(catalog.UnfitLines(v.resources, file, string(old), decrypt)) == 0 {
 		return errors.New(problem + ". To store it anyway, add --allow-unescaped")
 	}
 	v.Notes = append(v.Notes, "warning: "+file+": "+problem)
@@ -227,10 +231,12 @@ func hasSameShape(old, value string) bool {
 	return len(old) == len(value) && longHex().MatchString(old) == longHex().MatchString(value)
 }
 
-// IsWholeFile reports whether a secret is known to have several lines or to be binary, so that no password can take its place.
+// IsWholeFile reports whether a secret is known to have several lines or a placeholder, or to be
+// binary, so that no password can take its place.
 func (v *Vault) IsWholeFile(file string) bool {
 	old, err := v.Value(file)
-	return err == nil && (!utf8.Valid(old) || strings.ContainsAny(strings.TrimSpace(string(old)), "\n\x00"))
+	text := strings.TrimSpace(string(old))
+	return err == nil && (!utf8.Valid(old) || strings.ContainsAny(text, "\n\x00") || strings.Contains(text, "${secret:"))
 }
 
 func (v *Vault) put(file string, value []byte) error {

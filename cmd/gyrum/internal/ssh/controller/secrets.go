@@ -14,10 +14,11 @@ import (
 // by resource.
 func unfitLines(resources []drift.Resource, values map[string][]byte) map[string][]string {
 	lines := map[string][]string{}
+	decrypt := func(file string) []byte { return values[file] }
 	for i, r := range resources {
 		own := resources[i : i+1]
 		for _, file := range remote.EncryptedFiles(own) {
-			lines[r.ID] = append(lines[r.ID], catalog.UnfitLines(own, file, string(values[file]))...)
+			lines[r.ID] = append(lines[r.ID], catalog.UnfitLines(own, file, string(values[file]), decrypt)...)
 		}
 	}
 	return lines
