@@ -27,7 +27,7 @@ func (e *Engine) warningsOf(ctx context.Context, s *plan.Step) []drift.Reason {
 	all = append(all, movedData(s)...)
 	all = append(all, e.dockerWarnings(ctx, s)...)
 	if e.tape == nil {
-		all = slices.Concat(all, e.onceWarnings(ctx, s), e.certificateWarnings(ctx, s))
+		all = slices.Concat(all, e.onceWarnings(ctx, s), e.certificateWarnings(ctx, s), e.backupWarnings(ctx, s))
 	}
 
 	declared := slices.Concat(e.declarationWarnings(&s.Resource), e.answerWarnings(ctx, s))

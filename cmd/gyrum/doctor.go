@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -83,7 +85,7 @@ func (p *program) examine(cmd *cobra.Command) []doctor.Finding {
 		if err == nil {
 			defer e.Close()
 			found := withContainerLogs(cmd.Context(), e, e.Examine(cmd.Context()))
-			return append(found, checkForProblems(cmd.Context(), p.config())...)
+			return withProblems(found, checkForProblems(cmd.Context(), p.config()))
 		}
 	}
 	found := doctor.Examine(cmd.Context(), doctor.Machine{StateDir: p.flags.stateDir, Now: time.Now(), Hide: local.Secrets().Hide})
@@ -131,6 +133,18 @@ func asFindings(problems []problem.Problem) (found []doctor.Finding) {
 			What: p.Fact, Next: p.Remedy})
 	}
 	return found
+}
+
+// withProblems adds the problems of a check to the findings of doctor, except a failed backup whose
+// service is among those.
+func withProblems(found, problems []doctor.Finding) []doctor.Finding {
+	isRepeated := func(p doctor.Finding) bool {
+		_, timer, _ := strings.Cut(p.Subject, ":")
+		service := strings.TrimSuffix(timer, ".timer") + ".service"
+		hasFailed := func(f doctor.Finding) bool { return f.Kind == verdict.Failed && f.Subject == service }
+		return p.Kind == problem.BackupFailed && slices.ContainsFunc(found, hasFailed)
+	}
+	return append(found, slices.DeleteFunc(problems, isRepeated)...)
 }
 
 // withContainerLogs adds the last log lines to the findings about containers. Only a person's request reads them.

@@ -173,7 +173,7 @@ func (p *program) finishScheduledCheck(ctx context.Context, host schedule.Host, 
 	errs = append(errs, err)
 
 	command := func(name string) string { return advice.Remote{Host: known.Host}.Command(name) }
-	found = append(found, asFindings(known.Problems(command))...)
+	found = withProblems(found, asFindings(known.Problems(command)))
 	problems, err := host.RecordProblems(ctx, found, now)
 	errs = append(errs, err)
 

@@ -28,6 +28,8 @@ const (
 	maxNotice = 4096
 	// longestJob is the time after which a job without a time limit counts as hanging.
 	longestJob = 24 * time.Hour
+	// exited is the ExecMainCode of a process that no signal has ended.
+	exited = 1
 )
 
 // jobs finds the jobs of declared timers that do not work, and that neither a failed unit nor a stopped timer shows.
@@ -60,14 +62,55 @@ func jobs(ctx context.Context, m Machine) (found []Finding) {
 				return append(found, unanswered(service, service+" works", err, next)...)
 			}
 			found = append(found, hanging(job, m.Now)...)
-			// systemd forgets a failure at the next start, at a reboot, and with reset-failed.
-			isBetweenResults := job.ActiveState == "inactive" || job.ActiveState == "activating" && job.SubState == "start"
-			if job.LoadState == "loaded" && isBetweenResults {
+			if mayHideFailure(job) {
 				forgotten = append(forgotten, job.ID)
 			}
 		}
 	}
 	return append(found, failedEarlier(ctx, forgotten)...)
+}
+
+// mayHideFailure reports whether only the journal knows the last result of a job. systemd forgets a
+// failure at the next start, at a reboot, and with reset-failed.
+func mayHideFailure(job systemd.Properties) bool {
+	isStarting := job.ActiveState == "activating" && job.SubState == "start"
+	return job.LoadState == "loaded" && (job.ActiveState == "inactive" || isStarting)
+}
+
+// FailedJob returns the service of a timer if its last finished run has failed, and else "". It
+// does not read the journal for a job that systemd has seen succeed.
+func FailedJob(ctx context.Context, timer string) (string, error) {
+	if initroot.Check() != nil {
+		return "", nil
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, toolTime)
+	defer cancel()
+	bus := &systemd.Bus{}
+	defer bus.Close()
+
+	unit, err := bus.Properties(ctx, timer)
+	if err != nil || len(unit.Triggers) == 0 {
+		return "", err
+	}
+	job, err := bus.Properties(ctx, unit.Triggers[0])
+	if err != nil {
+		return "", err
+	}
+
+	hasSucceeded := job.ActiveState == "inactive" && job.ExecMainCode == exited && job.ExecMainStatus == 0
+	switch {
+	case job.ActiveState == "failed":
+		return job.ID, nil
+	case hasSucceeded || !mayHideFailure(job):
+		return "", nil
+	}
+
+	histories, err := unitlog.Histories(ctx, job.ID)
+	if err != nil || lastFailure(histories[job.ID]) == "" {
+		return "", err
+	}
+	return job.ID, nil
 }
 
 // disabled finds a timer that runs only until the next reboot.

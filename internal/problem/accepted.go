@@ -2,6 +2,7 @@ package problem
 
 import (
 	"maps"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
@@ -26,6 +27,18 @@ func (a Accepted) Reason(code, resource string) string {
 		}
 	}
 	return ""
+}
+
+// AcceptsLoss reports whether an id such as data:PATH names some data, or a directory above it.
+func (a Accepted) AcceptsLoss(name string) bool {
+	for pattern := range a {
+		if matches(pattern, "data:"+name) {
+			return true
+		}
+	}
+
+	parent := path.Dir(name)
+	return len(parent) > 1 && a.AcceptsLoss(parent)
 }
 
 func matches(pattern, text string) bool {

@@ -18,6 +18,7 @@ import (
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/plan"
+	"gyrum.ai/internal/backups"
 	"gyrum.ai/internal/certfile"
 	"gyrum.ai/internal/inventory"
 )
@@ -198,7 +199,7 @@ func untilCancelled[T any](ctx context.Context, scan func() (T, error)) (T, erro
 }
 
 // declared returns what the catalog declares for the host already, and what its roles back up.
-func (t *Target) declared(ctx context.Context, root *os.Root) (adopt.Declared, *hostscan.Backups, error) {
+func (t *Target) declared(ctx context.Context, root *os.Root) (adopt.Declared, *backups.Coverage, error) {
 	if _, err := root.Stat(catalog.Locate(root.FS(), "hosts/"+t.Host+".yaml")); errors.Is(err, fs.ErrNotExist) {
 		return adopt.Declared{Host: t.Host}, nil, nil
 	}
@@ -220,7 +221,7 @@ func (t *Target) declared(ctx context.Context, root *os.Root) (adopt.Declared, *
 		return found
 	}
 	known := adopt.Declared{Host: t.Host, Secrets: secrets, Paths: e.DeclaredPaths(), Resources: e.Target().Resources, Has: has}
-	return known, hostscan.NewBackups(e.HostPlan().Backups()), nil
+	return known, backups.Cover("", e.HostPlan().Backups()), nil
 }
 
 // writeRoles writes roles with their secrets. write decides what happens to a manifest that exists.

@@ -14,6 +14,7 @@ import (
 	"gyrum.ai/cmd/gyrum/internal/adopt/hostscan"
 	"gyrum.ai/engine/adopt"
 	"gyrum.ai/engine/catalog/findings"
+	"gyrum.ai/internal/backups"
 	"gyrum.ai/internal/inventory"
 	"gyrum.ai/internal/mounttab"
 	"gyrum.ai/internal/passwd"
@@ -25,14 +26,15 @@ const maxListed = 5
 
 // Omitted returns what on this machine differs from a fresh installation and is not declared, sorted by reason. known are the facts
 // from which the survey was made. It skips gyrum's own directories.
-func Omitted(ctx context.Context, s *adopt.Survey, known inventory.Facts, backups *hostscan.Backups, own ...string) ([]adopt.Omission, error) {
+func Omitted(ctx context.Context, s *adopt.Survey, known inventory.Facts, covered *backups.Coverage,
+	own ...string) ([]adopt.Omission, error) {
 	for i, dir := range own {
 		if absolute, err := filepath.Abs(dir); err == nil && dir != "" {
 			own[i] = absolute
 		}
 	}
 	known.Unknown = unreported(known)
-	found, err := hostscan.Complete(ctx, known, backups, own...)
+	found, err := hostscan.Complete(ctx, known, covered, own...)
 	if err != nil {
 		return nil, err
 	}

@@ -8,6 +8,8 @@ import (
 
 	"gyrum.ai/cmd/gyrum/internal/adopt/hostscan"
 	"gyrum.ai/engine/adopt"
+	"gyrum.ai/internal/backups"
+	"gyrum.ai/internal/problem"
 )
 
 // WithoutBackup returns the data on this machine that no backup covers, as Adopt lists it, and the failed queries that may hide more. It
@@ -18,7 +20,7 @@ func (t *Target) WithoutBackup(ctx context.Context, accepted map[string]string, 
 		return nil, err
 	}
 	defer root.Close()
-	known, backups, err := t.declared(ctx, root)
+	known, covered, err := t.declared(ctx, root)
 	if err != nil {
 		return nil, err
 	}
@@ -27,24 +29,24 @@ func (t *Target) WithoutBackup(ctx context.Context, accepted map[string]string, 
 		return nil, err
 	}
 	omitted, err := untilCancelled(ctx, func() ([]adopt.Omission, error) {
-		return Omitted(ctx, machine.Survey(known), machine.Facts(), backups, own...)
+		return Omitted(ctx, machine.Survey(known), machine.Facts(), covered, own...)
 	})
 
-	omitted = slices.DeleteFunc(omitted, func(o adopt.Omission) bool { return !lacksBackup(o, backups, accepted) })
+	omitted = slices.DeleteFunc(omitted, func(o adopt.Omission) bool { return !lacksBackup(o, covered, accepted) })
 	for i, o := range omitted {
 		if o.Directory != "" {
-			omitted[i].Detail = strings.Trim(o.Detail+"; "+backups.Gap(o.Directory), "; ")
+			omitted[i].Detail = strings.Trim(o.Detail+"; "+covered.Gap(o.Directory), "; ")
 		}
 	}
 	return omitted, err
 }
 
-func lacksBackup(o adopt.Omission, backups *hostscan.Backups, accepted map[string]string) bool {
+func lacksBackup(o adopt.Omission, covered *backups.Coverage, accepted problem.Accepted) bool {
 	if o.Reason != adopt.Data {
 		// Containers are of the kind Unit.
 		mayHideData := func(kind hostscan.Kind) bool { return o.What == unread(hostscan.Unknown{Kind: kind}).What }
 		return slices.ContainsFunc([]hostscan.Kind{hostscan.Data, hostscan.Database, hostscan.Unit}, mayHideData)
 	}
-	isDumped := o.Directory != "" && backups.Covers(o.Directory)
-	return !isDumped && !hostscan.AcceptsLoss(accepted, cmp.Or(o.Directory, o.What))
+	isDumped := o.Directory != "" && covered.Covers(o.Directory)
+	return !isDumped && !accepted.AcceptsLoss(cmp.Or(o.Directory, o.What))
 }

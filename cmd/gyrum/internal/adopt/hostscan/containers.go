@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/adopt"
+	"gyrum.ai/internal/backups"
 	"gyrum.ai/internal/docker"
 	"gyrum.ai/internal/lazy"
 	"gyrum.ai/internal/services"
@@ -43,7 +44,7 @@ func (s *survey) addContainers() {
 		if data.Project != "" {
 			it.Application = adopt.RoleName(data.Project)
 		}
-		if inAnonymousVolume().MatchString(data.Path) { // also while it has no files
+		if backups.InAnonymousVolume(data.Path) { // also while it has no files
 			it.Gap = s.backups.Gap(data.Path)
 		}
 		if it.Files > 0 || data.IsWritten { // an empty one will get data

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/plugin"
+	"gyrum.ai/internal/backups"
 	"gyrum.ai/internal/inventory"
 	"gyrum.ai/internal/mounttab"
 	"gyrum.ai/internal/passwd"
@@ -162,7 +163,7 @@ type survey struct {
 	root    string
 	facts   inventory.Facts
 	skip    []string
-	backups *Backups
+	backups *backups.Coverage
 
 	Inventory
 	ownership
@@ -175,17 +176,19 @@ type survey struct {
 
 // Take returns the inventory of the system that the program runs in. It includes the instances of the custom types, and leaves out the
 // paths in skip, such as the catalog.
-func Take(ctx context.Context, custom []*plugin.Manifest, backups *Backups, skip ...string) (*Inventory, error) {
+func Take(ctx context.Context, custom []*plugin.Manifest, covered *backups.Coverage,
+	skip ...string) (*Inventory, error) {
 	host := ThisHost(custom...)
-	s := &survey{ctx: ctx, skip: skip, backups: backups, facts: host.Reader().Read(ctx, inventory.All()...)}
+	s := &survey{ctx: ctx, skip: skip, backups: covered, facts: host.Reader().Read(ctx, inventory.All()...)}
 	s.take()
 	s.addCredentials(host)
 	return &s.Inventory, ctx.Err()
 }
 
 // Complete is like Take, but reads only the facts that known lacks.
-func Complete(ctx context.Context, known inventory.Facts, backups *Backups, skip ...string) (*Inventory, error) {
-	s := &survey{ctx: ctx, skip: skip, backups: backups, facts: ThisHost().Reader().Refresh(ctx, known, known.Unread()...)}
+func Complete(ctx context.Context, known inventory.Facts, covered *backups.Coverage,
+	skip ...string) (*Inventory, error) {
+	s := &survey{ctx: ctx, skip: skip, backups: covered, facts: ThisHost().Reader().Refresh(ctx, known, known.Unread()...)}
 	return s.take(), ctx.Err()
 }
 
@@ -246,3 +249,6 @@ func (s *survey) read(kind Kind, path string) string {
 	}
 	return string(raw)
 }
+
+// certificates is the only directory of /etc whose files are data.
+const certificates = "/etc/letsencrypt"

@@ -86,7 +86,7 @@ func (s *survey) measure(top string) Item {
 		case s.backups.Covers(path):
 			hasCoveredFiles = true
 			return nil
-		case d.IsDir() && s.backups.leadsTo(path):
+		case d.IsDir() && s.backups.LeadsTo(path):
 			return nil
 		case it.Files == maxCounted:
 			it.Partial = true

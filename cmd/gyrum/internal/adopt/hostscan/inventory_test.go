@@ -15,6 +15,7 @@ import (
 
 	"gyrum.ai/engine/adopt"
 	"gyrum.ai/engine/catalog"
+	"gyrum.ai/internal/backups"
 	"gyrum.ai/internal/inventory"
 )
 
@@ -50,7 +51,7 @@ func surveyOf(t testing.TB, root string, answers map[string]string) *survey {
 }
 
 // inventoryOf surveys files in a temporary directory. answers has the output of queries by their first words; "fails" is an error.
-func inventoryOf(t testing.TB, files, answers map[string]string, backups ...catalog.Backup) *Inventory {
+func inventoryOf(t testing.TB, files, answers map[string]string, declared ...catalog.Backup) *Inventory {
 	t.Helper()
 	root := t.TempDir()
 	for path, content := range files {
@@ -65,7 +66,7 @@ func inventoryOf(t testing.TB, files, answers map[string]string, backups ...cata
 		}
 	}
 	s := surveyOf(t, root, answers)
-	s.backups = backupsIn(root, backups)
+	s.backups = backups.Cover(root, declared)
 	var decoded Inventory
 	raw, _ := json.Marshal(s.take())
 	if err := json.Unmarshal(raw, &decoded); err != nil {

@@ -17,6 +17,7 @@ import (
 	"gyrum.ai/cmd/gyrum/internal/ssh/schedule"
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/plugin"
+	"gyrum.ai/internal/backups"
 	"gyrum.ai/internal/subpath"
 	"gyrum.ai/internal/tool"
 )
@@ -65,7 +66,7 @@ func Compare(ctx context.Context, o Options, adoptCommand string) (*Report, erro
 		return report, err
 	}
 	o.Working("this machine: inventory")
-	live, err := hostscan.Take(ctx, custom, hostscan.NewBackups(o.Engine.HostPlan().Backups()), skip...)
+	live, err := hostscan.Take(ctx, custom, backups.Cover("", o.Engine.HostPlan().Backups()), skip...)
 	if err != nil {
 		return nil, err
 	}

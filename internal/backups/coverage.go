@@ -1,4 +1,5 @@
-package hostscan
+// Package backups decides what the declared backups of a host cover.
+package backups
 
 import (
 	"io/fs"
@@ -8,13 +9,20 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/catalog"
 	"gyrum.ai/internal/lazy"
 	"gyrum.ai/internal/subpath"
 )
 
-// Backups decides which files the backups of a host's roles cover. The nil value covers nothing.
-type Backups struct {
+// Declared is an entry of a role's field backups.
+type Declared struct {
+	Role           string
+	Paths, Exclude []string
+	// DumpedTo is the directory on the host that gets the backup. It is empty if the backup leaves the host.
+	DumpedTo string
+}
+
+// Coverage decides which files the backups of a host's roles cover. The nil value covers nothing.
+type Coverage struct {
 	// root is "" except in tests.
 	root string
 	// copies take files as they are. dumps has only those whose directory a copy covers.
@@ -23,9 +31,6 @@ type Backups struct {
 	databases map[string]bool
 }
 
-// certificates is the only directory of /etc whose files are data.
-const certificates = "/etc/letsencrypt"
-
 // backup is a declared backup whose paths have no wildcards.
 type backup struct {
 	paths, exclude []string
@@ -33,14 +38,12 @@ type backup struct {
 	targets map[string]string
 }
 
-// NewBackups returns what some backups cover on this machine.
-func NewBackups(declared []catalog.Backup) *Backups { return backupsIn("", declared) }
-
-func backupsIn(root string, declared []catalog.Backup) *Backups {
+// Cover returns what some backups cover below a root directory, which is "" for this machine.
+func Cover(root string, declared []Declared) *Coverage {
 	if len(declared) == 0 {
 		return nil
 	}
-	b := &Backups{root: root, databases: map[string]bool{}}
+	b := &Coverage{root: root, databases: map[string]bool{}}
 	for _, d := range declared {
 		if d.DumpedTo == "" {
 			b.copies = append(b.copies, b.resolve(d))
@@ -55,7 +58,7 @@ func backupsIn(root string, declared []catalog.Backup) *Backups {
 }
 
 // resolveDumped is like resolve, but has only the paths whose dumps the copies cover.
-func (b *Backups) resolveDumped(declared catalog.Backup) backup {
+func (b *Coverage) resolveDumped(declared Declared) backup {
 	dumped := b.resolve(declared)
 	if b.copiesAllOf(declared.DumpedTo) {
 		return dumped
@@ -75,7 +78,7 @@ func (b *Backups) resolveDumped(declared catalog.Backup) backup {
 var globSyntax = strings.NewReplacer(`\`, `\\`, "[", `\[`)
 
 // resolve returns a backup of the existing paths that match the declared ones, and of what they lead to.
-func (b *Backups) resolve(declared catalog.Backup) backup {
+func (b *Coverage) resolve(declared Declared) backup {
 	c := backup{exclude: declared.Exclude, targets: map[string]string{}}
 	for _, pattern := range declared.Paths {
 		matches, _ := filepath.Glob(b.root + globSyntax.Replace(path.Clean(pattern))) // the escaped pattern is valid
@@ -92,7 +95,7 @@ func (b *Backups) resolve(declared catalog.Backup) backup {
 }
 
 // copiesAllOf reports whether a directory exists, and the copies leave out none of its files.
-func (b *Backups) copiesAllOf(dir string) bool {
+func (b *Coverage) copiesAllOf(dir string) bool {
 	real, err := filepath.EvalSymlinks(b.root + dir)
 	if err != nil {
 		return false
@@ -106,29 +109,28 @@ func (b *Backups) copiesAllOf(dir string) bool {
 	}) == nil
 }
 
-// Covers reports whether a restore brings a path back. A copy of the files of a database does not count, because they change while
-// they are read.
-func (b *Backups) Covers(name string) bool {
-	if b == nil || inAnonymousVolume().MatchString(name) {
+// Covers reports whether a restore brings a path back. A copy of the files of a database server
+// does not count, because they change while they are read.
+func (b *Coverage) Covers(name string) bool {
+	if b == nil || InAnonymousVolume(name) {
 		return false
 	}
 	return anyHas(b.dumps, name) || anyHas(b.copies, name) && !b.isOfDatabase(name)
 }
 
-// inAnonymousVolume matches the files of the volumes whose names Docker has drawn at random.
-var inAnonymousVolume = lazy.Regexp(`/volumes/[0-9a-f]{64}/_data(/|$)`)
+var anonymousVolume = lazy.Regexp(`/volumes/[0-9a-f]{64}/_data(/|$)`)
+
+// InAnonymousVolume reports whether a path is in a volume whose name Docker has drawn at random.
+func InAnonymousVolume(name string) bool { return anonymousVolume().MatchString(name) }
 
 // Gap returns why it is not enough that a backup names a path which is not covered, or "".
-func (b *Backups) Gap(name string) string {
+func (b *Coverage) Gap(name string) string {
 	switch {
-	case inAnonymousVolume().MatchString(name):
+	case InAnonymousVolume(name):
 		return "no container of a new host would mount it, so give it a name: stop its container, copy its files " +
 			"with cp -a into a new volume PROJECT_NAME, and mount NAME in the Compose file, as docs/recover.md shows"
 	case b == nil:
 		return ""
-	case b.exists(name + "-wal"):
-		return "a database counts only through a dump that is backed up, so let a timer run sqlite3's .backup, " +
-			"and declare its directory as dumped_to in the role's backups"
 	case b.isOfDatabase(name):
 		return "a database counts only through a dump that is backed up, as docs/recover.md shows"
 	case slices.ContainsFunc(b.copies, func(c backup) bool { return c.names(name) }):
@@ -137,8 +139,8 @@ func (b *Backups) Gap(name string) string {
 	return ""
 }
 
-// leadsTo reports whether a directory is above a path of a backup, whose restore creates it.
-func (b *Backups) leadsTo(dir string) bool {
+// LeadsTo reports whether a directory is above a path of a backup, whose restore creates it.
+func (b *Coverage) LeadsTo(dir string) bool {
 	return b != nil && (anyBelow(b.copies, dir) || anyBelow(b.dumps, dir))
 }
 
@@ -197,16 +199,16 @@ func matchesExclude(pattern, name string) bool {
 // databaseMarks are files that PostgreSQL, MariaDB, MySQL and MongoDB keep at the top of their data.
 var databaseMarks = []string{"postmaster.opts", "ibdata1", "aria_log_control", "WiredTiger"}
 
-// isOfDatabase reports whether a path is in the directory of a database server, or is a database of SQLite with an open log.
-func (b *Backups) isOfDatabase(name string) bool {
+// isOfDatabase reports whether a path is in the directory of a database server.
+func (b *Coverage) isOfDatabase(name string) bool {
 	info, err := os.Lstat(b.root + name)
 	if err == nil && info.IsDir() {
 		return b.isDatabase(name)
 	}
-	return b.isDatabase(path.Dir(name)) || b.exists(name+"-wal")
+	return b.isDatabase(path.Dir(name))
 }
 
-func (b *Backups) isDatabase(dir string) bool {
+func (b *Coverage) isDatabase(dir string) bool {
 	is, known := b.databases[dir]
 	if !known && dir != "/" {
 		is = b.isDatabase(path.Dir(dir)) || slices.ContainsFunc(databaseMarks, func(mark string) bool { return b.exists(dir + "/" + mark) })
@@ -215,7 +217,7 @@ func (b *Backups) isDatabase(dir string) bool {
 	return is
 }
 
-func (b *Backups) exists(name string) bool {
+func (b *Coverage) exists(name string) bool {
 	_, err := os.Lstat(b.root + name)
 	return err == nil
 }
