@@ -73,8 +73,33 @@ func (e *Engine) ContainerRisks(ctx context.Context, items []drift.Item, after *
 	return examined.Risks(run)
 }
 
-// servicesOfUpdated returns all services of the projects of some updates. Nobody has chosen those versions, and an application without a
-// volume may have migrated the database next to it.
+// Downgrades lists the working services with data to which the undo of a run gives an earlier
+// image. The engine has the catalog of that undo, and after is the last report of the run, or nil.
+// actions returns those of the undo, and is called only if the run has changed an image.
+func (e *Engine) Downgrades(ctx context.Context, after *drift.Report, actions func() []drift.Item) []string {
+	var newImages []string
+	if after != nil && after.Verdict != nil {
+		newImages = after.Verdict.NewImages
+	}
+	if e.patch == nil && len(newImages) == 0 {
+		return nil
+	}
+
+	return e.containers().Examine(ctx).Downgrades(func(s containers.Service) bool {
+		if e.patch != nil {
+			return slices.ContainsFunc(patch.UpdatesIn(actions(), nil), func(u drift.ImageUpdate) bool {
+				return u.Project == s.Compose.Project && u.Service == s.Compose.Service
+			})
+		}
+
+		bringsUp := func(it drift.Item) bool {
+			return it.Resource.ID == s.Project.Resource && it.Action.Verb == drift.Start
+		}
+		return slices.Contains(newImages, s.Subject) && slices.ContainsFunc(actions(), bringsUp)
+	})
+}
+
+// servicesOfUpdated returns all services of the projects of some updates.
 func servicesOfUpdated(examined containers.Examination, updates []drift.ImageUpdate) (subjects []string) {
 	for _, s := range examined.Services {
 		if slices.ContainsFunc(updates, func(u drift.ImageUpdate) bool { return u.Project == s.Compose.Project }) {

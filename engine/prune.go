@@ -201,17 +201,19 @@ func (e *Engine) findRemovals(
 	return removals, e.catalog.PruneObstacle()
 }
 
-// spared implements undo.Pruning.Spares. A path stays if an undo could not restore it, and a setting if it has another value now.
+// spared implements undo.Pruning.Spares. A path stays if it has a secret or an undo could not
+// restore it, and a setting if it has another value now.
 func (e *Engine) spared(ctx context.Context, earlier []drift.Resource) map[string]bool {
 	spared := map[string]bool{}
 	var paths []string
-	var settings, accounts []drift.Resource
+	var files, settings, accounts []drift.Resource
 	for _, r := range earlier {
 		kind, _ := r.Owned()
 		access := baseline.AccessOf(&r)
 		switch {
 		case kind.IsPath() && r.Traits().Cleanup != drift.Redeclare:
 			paths = append(paths, r.ID)
+			files = append(files, r)
 		case access == baseline.DatabaseAccount:
 			accounts = append(accounts, r)
 		case access != baseline.NoAccess || kind == drift.Unit || livestate.IsProject(&r):
@@ -227,6 +229,11 @@ func (e *Engine) spared(ctx context.Context, earlier []drift.Resource) map[strin
 	defer reader.CloseFolders()
 	for id := range reader.Unkept(ctx, paths) {
 		spared[id] = true
+	}
+	for _, r := range files {
+		if reader.Seals(r.Text("path")) { // the secret may exist nowhere else
+			spared[r.ID] = true
+		}
 	}
 	for _, look := range e.observeEarlier(ctx, settings) {
 		spared[look.Resource.ID] = !look.isKnown() || !isMatch(look.decision)

@@ -167,7 +167,7 @@ func (p *printer) printVerdict(o *change.Outcome, left leftover.Report) {
 	page := text.Options{Verbose: p.flags.verbose, Quiet: p.flags.quiet, PlanWasShown: p.planWasShown && !p.flags.quiet, Places: p.places(o)}
 	page.IsApply = p.selection(o).isApply
 	page.AccessProblems = leftover.CountProblems(left.Access)
-	page.Failed = (p.flags.image && o.Result.Err != nil) || o.LeftDown != "" ||
+	page.Failed = (p.flags.image && o.Result.Err != nil) || o.Remains() != "" ||
 		errors.Is(o.Result.Err, change.ErrLockedOut)
 	page.Undoes = o.Undoes != nil && p.request.Kind != change.Undo
 	if !page.Undoes {

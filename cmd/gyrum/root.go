@@ -113,7 +113,7 @@ To manage this machine instead, use gyrum init, gyrum check and sudo gyrum apply
 "gyrum explain" describes resource types, fields, rules and reason codes. The manual is in
 /usr/share/doc/gyrum/docs (under PREFIX after make install), and in docs/ of an archive or a clone.
 
-Exit codes: 0 in sync or converged, 1 error, 2 drift, a problem or not converged,
+Exit codes: 0 in sync or converged, 1 error, 2 drift, a problem, not converged or not fully undone,
 3 plan refused or not confirmed, 4 another apply is running, 64 usage error.`,
 		SilenceErrors: true,
 		SilenceUsage:  true,

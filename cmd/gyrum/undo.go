@@ -7,11 +7,14 @@ import (
 )
 
 // objectionsHelp is the paragraph on --allow-rollback in the help of undo and ssh undo.
-const objectionsHelp = `Services test the restored files first. An undo that would discard later work needs a yes at the
-terminal, and so does the undo of the last change if a service has failed with the files before it.
---allow-rollback overrules all three.`
+const objectionsHelp = `Services test the restored files first. An undo needs a yes at the terminal if it would discard
+later work or a manual edit, downgrade a working container with data, or restore a password that its
+account no longer has. So does the undo of the last change if a service has failed with the files
+before it. --allow-rollback overrules these objections and the tests.
 
-const overrulesUsage = "go on although the undo discards later work, returns to a failure, or fails a service's test"
+An undo that cannot restore a file, or leaves a service down, undoes the rest and exits 2.`
+
+const overrulesUsage = "go on although gyrum objects to the undo, as for a manual edit, or a service's test fails"
 
 func newUndoCmd(p *program) *cobra.Command {
 	a := newApplyFlags(change.Undo)

@@ -13,15 +13,15 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/secret"
 	"gyrum.ai/engine/internal/manifest/placeholder"
 	"gyrum.ai/internal/unconfirmed"
 )
 
-// A sealed copy lets an undo restore a file with secrets inside. Its key derives from the content that replaced it, so the state directory
-// alone reveals nothing. It consists of the file's path, a NUL and the AES-GCM ciphertext.
+// A sealed copy lets an undo restore a file with secrets. Its key derives from the host's key and
+// from the content that replaced it, if there is one, so the state directory alone does not reveal
+// a rotated secret. It consists of the file's path, a NUL and the AES-GCM ciphertext.
 const (
 	sealedSuffix = ".sealed"
 	maxSealed    = placeholder.MaxExpanded
@@ -35,35 +35,21 @@ func sealer(key secret.Key, successor []byte) cipher.AEAD {
 	return aead
 }
 
-// seals reports whether old contents of a path are kept as sealed copies.
-func (r *Reader) seals(p string) bool {
-	return r.holdsSecret(p) && slices.ContainsFunc(r.ordered, func(res *drift.Resource) bool {
-		return len(res.Secrets) > 0 && expands(res) && r.realPath(pathOf(res)) == r.realPath(p)
-	})
-}
+// Seals reports whether the file at a path has or may still have a secret. Its old contents are
+// then kept only as sealed copies.
+func (r *Reader) Seals(p string) bool { return r.holdsSecret(p) || len(r.hadSecrets(p)) > 0 }
 
-// sealedAs returns the suffix of the sealed copy that is kept of a path's old content, or "" if none is kept. A file whose
-// secrets are not expanded into a text has one only until the apply is confirmed.
-func (r *Reader) sealedAs(p string) string {
-	switch {
-	case r.seals(p):
-		return sealedSuffix
-	case r.cfg.Unconfirmed && (r.holdsSecret(p) || len(r.hadSecrets(p)) > 0):
-		return unconfirmed.Suffix
-	}
-	return ""
-}
-
-// keepSealed seals the content that a change is about to replace or remove. If the run has changed the file before, it seals the first
-// content again, because an undo returns to that one. The caller holds mu.
-func (w *Writer) keepSealed(c *change) {
-	suffix := w.r.sealedAs(c.Target)
-	if suffix == "" || !c.file.content || c.file.with != nil {
+// keepSealed seals the content that a change is about to replace or remove, in a copy with a
+// suffix. If the run has changed the file before, it seals the first content again, because an undo
+// returns to that one. The caller holds mu.
+func (w *Writer) keepSealed(c *change, suffix string) {
+	if !c.file.content || c.file.with != nil || !w.r.Seals(c.Target) {
 		return
 	}
-	if suffix == sealedSuffix {
+	if w.r.holdsSecret(c.Target) {
 		w.keepTemplate(w.r.resources[c.Resource])
 	}
+
 	key, hasKey, _ := w.r.newestKey()
 	real := w.r.realPath(c.Target)
 	old, changed := w.firstContents[real]
@@ -79,8 +65,7 @@ func (w *Writer) keepSealed(c *change) {
 	if c.file.staged != nil {
 		successor, _ = w.r.tree.Read(c.file.staged.Waiting(), maxSealed)
 	}
-	isWritten := key.Digest(successor) == c.After
-	if !hasKey || (suffix == sealedSuffix && !isWritten) {
+	if !hasKey {
 		return
 	}
 	w.keepOwn(contentPath(w.r.cfg.StateDir, key.Digest(old))+suffix, sealer(key, successor).Seal([]byte(real+"\x00"), nil, old, nil))

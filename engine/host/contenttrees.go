@@ -154,7 +154,7 @@ func (w *Writer) keepEntry(own files.WriteTree, p string, s files.Stat) unconfir
 		digest, _ = w.digestOfFound(p, s)                                                                            // without one, the undo reports the file as lost
 		_ = w.keepContentAs(own, p, s, digest, copyKind{suffix: unconfirmed.PlainSuffix, total: &w.keptUnconfirmed}) // likewise without a copy
 		w.mu.Lock()
-		w.keepSealed(&change{Effect: Effect{Target: p}, file: &fileChange{content: true}})
+		w.keepSealed(&change{Effect: Effect{Target: p}, file: &fileChange{content: true}}, unconfirmed.Suffix)
 		w.mu.Unlock()
 	}
 	was := w.placeOf(p, s, digest)

@@ -203,7 +203,7 @@ func (w *Writer) commitFiles(ctx context.Context, batch *files.Batch, changes, m
 		case err != nil:
 			c.err = err
 		default:
-			w.keepSealed(c)
+			w.keepSealed(c, sealedSuffix)
 			c.err = c.file.commit(ctx, &c.Effect, tree)
 		}
 	}

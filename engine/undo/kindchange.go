@@ -98,7 +98,7 @@ func (a Applied) withoutRedirected(f *facts, log *journal.Log, things []*thing, 
 		at := slices.IndexFunc(links, func(link string) bool { return subpath.Within(t.path(), link) })
 		if at >= 0 {
 			why := links[at] + " has become a symlink since that run, and gyrum does not follow it"
-			result.Impossible = append(result.Impossible, t.String()+": "+why)
+			result.lose(t, why)
 		}
 		return at >= 0
 	})

@@ -8,6 +8,7 @@ import (
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
+	"gyrum.ai/engine/journal"
 )
 
 // ExplainRotations returns the list of what an undo cannot restore, with the consequence and the remedy after each password that restored files
@@ -42,7 +43,7 @@ func RotationWarnings(items []drift.Item) (all []RotationWarning) {
 			continue
 		}
 		outlook := "will"
-		paths := rewrittenPaths(items, func(it drift.Item) bool { return bytes.Contains(it.Declared, []byte(`"`+ref+`"`)) })
+		paths := rewrittenPaths(items, func(it drift.Item) bool { return namesSecret(it, ref) })
 		isUser := (&drift.Resource{Type: account.Resource.Type}).Traits().OwnsA(drift.User)
 		if len(paths) == 0 && !isUser { // a user's secret is a hash, which no client has
 			outlook = "may"
@@ -56,6 +57,64 @@ func RotationWarnings(items []drift.Item) (all []RotationWarning) {
 		all = append(all, RotationWarning{Account: account.Resource.ID, Text: text})
 	}
 	return all
+}
+
+// mismatched returns Result.Mismatched for the things that the undo of a run takes back.
+func (a Applied) mismatched(
+	f *facts, log *journal.Log, things []*thing, records map[string]recordPair, unchanged Unchanged,
+) []RotationWarning {
+	items := slices.DeleteFunc(slices.Clone(log.Items), func(it drift.Item) bool { return !hasSetPassword(it) })
+	for _, it := range log.Items {
+		record := records[it.Resource.ID]
+		keepsSecrets := record.after != nil && record.before.Secrets.Same(record.after.Secrets)
+		if keepsSecrets || !bytes.Contains(it.Declared, []byte(`"secret_ref"`)) {
+			continue
+		}
+
+		isRestored := func(t *thing) bool {
+			isOfItem := t.id == it.Resource.ID || t.Name == declaredPathOf(it)
+			return isOfItem && t.OldContent() != "" && !t.isAsBefore(unchanged)
+		}
+		if slices.ContainsFunc(things, isRestored) {
+			items = append(items, it)
+			items = append(items, a.rotationsAhead(f, log.RunID, it)...)
+		}
+	}
+	return RotationWarnings(items)
+}
+
+// rotationsAhead returns the items with which earlier runs have given an account a password that a
+// file has got only in one run, as when an apply has failed between the two.
+func (a Applied) rotationsAhead(f *facts, run string, file drift.Item) (accounts []drift.Item) {
+	hasWritten := func(it drift.Item) bool { return it.Resource.ID == file.Resource.ID && isApplied(it) }
+	visit := func(s journal.Summary, log *journal.Log) bool {
+		if log == nil || s.RunID >= run {
+			return true
+		}
+		if slices.ContainsFunc(log.Items, hasWritten) {
+			return false
+		}
+
+		for _, it := range log.Items {
+			if hasSetPassword(it) && namesSecret(file, newPassword(it)) {
+				accounts = append(accounts, it)
+			}
+		}
+		return true
+	}
+	_ = journal.Backward(f.system, a.StateDir, "", visit) // the undone run alone then decides
+	return accounts
+}
+
+func isApplied(it drift.Item) bool { return it.Result != nil && it.Result.Status == drift.Applied }
+
+// hasSetPassword reports whether a run's item has replaced a password, or was interrupted in that.
+func hasSetPassword(it drift.Item) bool {
+	return newPassword(it) != "" && (it.Result == nil || isApplied(it))
+}
+
+func namesSecret(it drift.Item, ref string) bool {
+	return bytes.Contains(it.Declared, []byte(`"`+ref+`"`))
 }
 
 // newPassword returns the secret with which an item replaces the password of an existing account, or "".

@@ -112,6 +112,9 @@ func (f *facts) thingsOf(log *journal.Log, types []drift.Type, cleanup bool, res
 			}
 			if known[key] == nil && e.Phase != "before" {
 				result.Impossible = append(result.Impossible, e.Target+": the record of what was there is damaged")
+				if changed.Kind.IsPath() {
+					result.Unrestored = append(result.Unrestored, e.Target)
+				}
 				continue
 			}
 			if known[key] == nil {

@@ -55,10 +55,16 @@ type Result struct {
 	Resources int
 	// Impossible lists what cannot be undone, each with its reason.
 	Impossible []string
+	// Unrestored names the files, links and directories among those.
+	Unrestored []string
 	// Returning lists the access that may have been revoked and the secrets that may have been replaced, which the undo brings back.
 	Returning []string
 	// Later lists the files and packages that something else changed after the run. The undo takes back these changes too.
 	Later []string
+	// Edited lists the changes that the undo discards, and that no run has made.
+	Edited []string
+	// Mismatched has the accounts whose old passwords the restored files have.
+	Mismatched []RotationWarning
 	// Kept lists the new files and unpacked archives that stay, because others have written data to
 	// them. That is no failure.
 	Kept []string
@@ -93,6 +99,8 @@ func (a Applied) WriteUndo(dir string, log *journal.Log, contents Copies, unchan
 	result.probes = probesOf(records, log)
 	err := result.write(f, dir, "The state before run "+log.RunID+".", things, restart, contents, unchanged)
 	result.Returning = a.returning(f, log, result.reverted, records)
+	result.Edited = a.edited(f, log, result.reverted, unchanged)
+	result.Mismatched = a.mismatched(f, log, result.reverted, records, unchanged)
 	result.nameAddedKeys(a.StateDir, f.keyFilesOf(log, a.Types()))
 	return result, err
 }
@@ -165,11 +173,11 @@ func (result *Result) write(f *facts, dir, description string, things, readers [
 			err = result.addContent(dir, i, r, contents)
 		}
 		if err != nil {
-			result.Impossible = append(result.Impossible, fmt.Sprintf("%s: %v", t, err))
+			result.lose(t, err.Error())
 			continue
 		}
 		if lost := cmp.Or(r.Lost, t.lostInCopy(r)); lost != "" {
-			result.Impossible = append(result.Impossible, fmt.Sprintf("%s: %s", t, lost))
+			result.lose(t, lost)
 		}
 		hasSuccessor := t.isFormer || t.changesKind && r.Declared["state"] != "absent"
 		if !hasSuccessor && t.changedSince(unchanged) && !t.isAsBefore(unchanged) {
@@ -239,6 +247,14 @@ func (result *Result) write(f *facts, dir, description string, things, readers [
 		}
 	}
 	return writeRecord(dir, result.Host, names)
+}
+
+// lose records why a thing does not come back, or not all of it.
+func (result *Result) lose(t *thing, why string) {
+	result.Impossible = append(result.Impossible, t.String()+": "+why)
+	if t.Kind.IsPath() {
+		result.Unrestored = append(result.Unrestored, t.Name)
+	}
 }
 
 // writeRecord completes the catalog in dir with the host's record and the settings.
@@ -330,6 +346,9 @@ func (result *Result) writeRole(dir, role, description string, resources []map[s
 		}
 		if lost != "" {
 			result.Impossible = append(result.Impossible, fmt.Sprintf("%s %s: the old %s, which no manifest can declare", r["type"], cmp.Or(r["path"], r["name"]), lost))
+		}
+		if file, isPath := r["path"].(string); isPath && lost != "" {
+			result.Unrestored = append(result.Unrestored, file)
 		}
 	}
 	result.Resources -= len(resources) - len(kept)

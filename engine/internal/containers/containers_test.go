@@ -253,6 +253,8 @@ func TestWhatSpeaksAgainstTheUndoOfAContainer(t *testing.T) {
 	harmless := edits(looping, mounts(docker.Mount{Kind: "bind", Source: "/etc/shop"}), mounts(docker.Mount{Kind: "tmpfs", Writable: true}))
 	db := dockertest.Service("shop", "db")
 	volume(&db)
+	otherDB := dockertest.Service("blog", "db")
+	volume(&otherDB)
 	optedIn := []Project{{Resource: shop, Dir: "/opt/shop", IsUp: true, UndoWithData: true}}
 	for name, c := range map[string]struct {
 		projects  []Project
@@ -260,7 +262,7 @@ func TestWhatSpeaksAgainstTheUndoOfAContainer(t *testing.T) {
 		newImages []string
 		want      string
 	}{
-		"no data":             {declared, harmless, []string{web}, ""},
+		"data beside it":      {declared, harmless, []string{web}, "db can write to the volume"},
 		"a volume":            {declared, edits(looping, volume), []string{web}, "web can write to the volume at /data, and the new version may have migrated that data; undo_with_data"},
 		"a mount":             {declared, edits(looping, bind), []string{web}, "web can write to /srv/shop"},
 		"the same image":      {declared, edits(looping, volume), nil, ""},
@@ -269,10 +271,31 @@ func TestWhatSpeaksAgainstTheUndoOfAContainer(t *testing.T) {
 		"undeclared, looping": {nil, harmless, nil, ""},
 		"undeclared, exited":  {nil, edits(noPolicy, exited(1, 0)), nil, "docker restart shop-web-1"},
 	} {
-		h := Host{Docker: dockertest.Start(t, append(webWith(c.web...), db)...).Reader, Projects: c.projects}
+		h := Host{Docker: dockertest.Start(t, append(webWith(c.web...), db, otherDB)...).Reader, Projects: c.projects}
 		risks := h.Examine(t.Context()).Risks(Run{Down: []string{web}, NewImages: c.newImages, Executed: []string{shop}})
-		if len(risks) != min(len(c.want), 1) || !strings.Contains(strings.Join(risks, ""), c.want) {
+		concernsBlog := strings.Contains(strings.Join(risks, ""), "blog")
+		if concernsBlog || (len(risks) == 0) != (c.want == "") || !strings.Contains(strings.Join(risks, ""), c.want) {
 			t.Errorf("%s: %q", name, risks)
+		}
+	}
+}
+
+func TestWhichDowngradesNeedConsent(t *testing.T) {
+	volume := mounts(docker.Mount{Kind: "volume", Name: "data", Destination: "/data", Writable: true})
+	optedIn := []Project{{Resource: shop, Dir: "/opt/shop", IsUp: true, UndoWithData: true}}
+	for name, c := range map[string]struct {
+		projects []Project
+		web      []edit
+		want     int
+	}{
+		"it works, and has data": {declared, edits(volume), 1},
+		"it has no data":         {declared, nil, 0},
+		"it has failed":          {declared, edits(looping, volume), 0},
+		"the project opts in":    {optedIn, edits(volume), 0},
+	} {
+		h := Host{Docker: dockertest.Start(t, webWith(c.web...)...).Reader, Projects: c.projects}
+		if got := h.Examine(t.Context()).Downgrades(func(Service) bool { return true }); len(got) != c.want {
+			t.Errorf("%s: %q", name, got)
 		}
 	}
 }

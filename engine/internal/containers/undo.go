@@ -31,7 +31,7 @@ func (x Examination) Risks(run Run) (risks []string) {
 	}
 	for _, s := range x.Services {
 		isDown := slices.Contains(run.Down, s.Subject)
-		isReverted := slices.Contains(run.NewImages, s.Subject)
+		isReverted := x.hasNewImageBeside(s, run.NewImages)
 		if data := s.WritableData(); isReverted && data != "" && !s.Project.UndoWithData {
 			risks = append(risks, fmt.Sprintf("%s can write to %s, and the new version may have migrated that data%s", s.Subject, data, s.optIn()))
 		}
@@ -40,6 +40,33 @@ func (x Examination) Risks(run Run) (risks []string) {
 		}
 	}
 	return risks
+}
+
+// hasNewImageBeside reports whether a service or another one of its project has a new image. An
+// application without a volume may have migrated the database next to it.
+func (x Examination) hasNewImageBeside(s Service, newImages []string) bool {
+	return slices.ContainsFunc(x.Services, func(other Service) bool {
+		sharesProject := s.Compose.Project != "" && other.Compose.Project == s.Compose.Project
+		return (other.Subject == s.Subject || sharesProject) && slices.Contains(newImages, other.Subject)
+	})
+}
+
+// Downgrades lists the services that have data and have not failed, among those to which an undo
+// gives an earlier image. It returns one line for all of them if they are unknown.
+func (x Examination) Downgrades(getsEarlierImage func(Service) bool) (lines []string) {
+	if x.Err != nil {
+		return []string{"it is unknown whether containers have data: " + x.Err.Error()}
+	}
+
+	for _, s := range x.Services {
+		isBroken := s.Condition == docker.Loops || s.Condition == docker.Sick || s.Condition == docker.Crashed
+		wasStoppedInLoop := s.Condition == docker.Halted && s.Restarts > 0
+		hasFailed := isBroken || wasStoppedInLoop
+		if !hasFailed && s.WritableData() != "" && !s.Project.UndoWithData && getsEarlierImage(s) {
+			lines = append(lines, s.Subject+", which writes to "+s.WritableData())
+		}
+	}
+	return lines
 }
 
 func (s Service) optIn() string {

@@ -141,7 +141,8 @@ func adoptAndDeployShop(t *testing.T, docker realhost.Docker) {
 	s.expectUntouched("web, by a wrong tag,", s.starts("web"), web)
 
 	s.edit("web:misspelled", "web:crash")
-	s.run(1, "apply --auto-confirm", "fatal: cannot read the settings")
+	s.run(1, "apply --auto-confirm", "fatal: cannot read the settings", "may have migrated that data")
+	s.run(0, "undo --auto-confirm")
 	s.serve("2", "Store")
 	if now := s.starts("web"); now[0] != web[0] && now[1] != web[1] {
 		t.Error("the crashing image has reached both servers")

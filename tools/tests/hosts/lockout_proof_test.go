@@ -91,7 +91,7 @@ func TestTheLoginIsProved(t *testing.T) {
 			}
 		}},
 		{name: "downloads and removed directories come back", protected: true, run: outside.treesComeBack},
-		{name: "replaced secrets are kept until the confirmation", protected: true, run: func(o outside) {
+		{name: "replaced secrets are kept encrypted", protected: true, run: func(o outside) {
 			o.Shell("mkdir -p /etc/gyrum; umask 077; echo '# needle-one' | cat - /etc/ssh/keys >/etc/gyrum/keys")
 			const keys = `- {type: file, path: /etc/ssh/keys, mode: "0644", content: {secret_ref: "file:/etc/gyrum/keys"}}`
 			o.applies(0, keys)
@@ -105,7 +105,7 @@ func TestTheLoginIsProved(t *testing.T) {
 
 			o.Shell("cat /etc/ssh/keys >>/etc/gyrum/keys")
 			o.abandons(keys + "\n")
-			o.prints("ls /var/lib/gyrum/contents | grep -c unconfirmed; grep -rl needle- /var/lib/gyrum", "1")
+			o.prints("grep -rl needle- /var/lib/gyrum", "")
 			o.operator(0, "gyrum ssh confirm")
 			o.isRestored()
 			o.Shell("rm /var/lib/gyrum/secret-places.json")

@@ -101,8 +101,8 @@ func TestSSHApplies(t *testing.T) {
 		}
 		declare(`{secret_ref: "file:/etc/gyrum/pw"}`, "one")
 		declare("literal", "two")
-		m.Shell("printf one >/etc/e")
-		if out := m.operator(1, "gyrum ssh undo t --auto-confirm", "nothing was restored", "has had a secret"); strings.Contains(out, "✓") {
+		m.Shell("printf one >/etc/e; rm /var/lib/gyrum/contents/*.sealed")
+		if out := m.operator(2, "gyrum ssh undo t --auto-confirm", "cannot restore /etc/d", "had a secret"); strings.Contains(out, "✓") {
 			m.t.Errorf("the undo reports success: %s", out)
 		}
 		m.prints("cat /etc/d", "literal")

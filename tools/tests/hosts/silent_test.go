@@ -91,7 +91,7 @@ func TestAResultOverSSHHidesNothing(t *testing.T) {
 			m.resources(strings.Replace(role, `"good"`, content, 1))
 			m.operator(1, apply+" --undo-on lockout")
 		}
-		out := m.operator(1, "gyrum ssh undo --auto-confirm --allow-rollback", "leaves app.service down")
+		out := m.operator(2, "gyrum ssh undo --auto-confirm --allow-rollback", "leaves app.service down")
 		m.saysNot(out, "converged")
 		m.prints("cat /etc/app.conf", "bad")
 		t.Log(out)
@@ -100,7 +100,7 @@ func TestAResultOverSSHHidesNothing(t *testing.T) {
 		m.awaitState("app.service", "failed")
 		m.resources(role)
 		m.converge()
-		m.exits(1, m.Try("gyrum undo last --auto-confirm --allow-rollback"), "not converged", "leaves app.service down")
+		m.exits(2, m.Try("gyrum undo last --auto-confirm --allow-rollback"), "not converged", "leaves app.service down")
 	})
 
 	t.Run("a pruned membership that a process keeps", func(t *testing.T) {

@@ -109,10 +109,9 @@ func (r *run) onlyPlan(ctx context.Context, e *engine.Engine) error {
 	acts := slices.ContainsFunc(plan.Items, text.WouldExecute)
 	if !acts && plan.ExitCode() == drift.ExitOK { // no job follows that could report what stays wrong
 		r.noteLeftDown(ctx, e)
-		if r.outcome.LeftDown != "" {
-			return errors.New(r.outcome.LeftDown)
-		}
-		if r.ifIdle != nil {
+		if r.outcome.Remains() != "" {
+			r.Observer.Note("%s", r.outcome.Remains())
+		} else if r.ifIdle != nil {
 			return r.ifIdle
 		}
 	}
@@ -247,13 +246,13 @@ func (r *run) idle(ctx context.Context, c engine.Config) error {
 func (r *run) finish(ctx context.Context, e *engine.Engine) error {
 	result := r.outcome.Result
 	isIdle := len(result.Executed.Items) == 0 && result.ExitCode() == drift.ExitOK
-	if isIdle && r.ifIdle != nil {
+	r.noteLeftDown(ctx, e)
+	if isIdle && r.ifIdle != nil && r.outcome.Remains() == "" {
 		return r.ifIdle
 	}
 	if (r.Kind == Apply || r.Kind == Cleanup) && !r.Config.Image && engine.UnfinishedPatch(e.StateDir()) {
 		r.Observer.Note("the last patch did not finish, so services may still use replaced libraries; run %s", advice.Command("patch"))
 	}
-	r.noteLeftDown(ctx, e)
 	r.Observer.Finished(&r.outcome)
 	defer r.putBack(ctx, e, result) // after any undo of the whole run
 	var failure error

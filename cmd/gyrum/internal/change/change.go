@@ -15,6 +15,7 @@ import (
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/rehearse"
+	"gyrum.ai/engine/undo"
 	"gyrum.ai/internal/verdict"
 )
 
@@ -113,8 +114,9 @@ type Outcome struct {
 	Undone bool
 	// Lost lists what an undo cannot restore.
 	Lost []string
-	// LeftDown is a sentence about the services that an undo leaves down, or "".
-	LeftDown string
+	// LeftDown is a sentence about the services that an undo leaves down, and Unrestored one about
+	// the files that it cannot restore. Only the undo that a person asks for has them.
+	LeftDown, Unrestored string
 	// EditedSince lists the files and packages that have changed since the run that an undo reverts.
 	EditedSince []string
 	// Objections says what else an undo would do, as in "discard later work". IsRefused is set if
@@ -169,7 +171,7 @@ func (r Runner) Do(ctx context.Context, q Request) (*Outcome, error) {
 	case q.Kind == Undo:
 		run.attended = true
 		defer run.rememberPorts(ctx)
-		return &run.outcome, run.undo(ctx)
+		return &run.outcome, run.endUndo(run.undo(ctx))
 	case q.Kind == Cleanup:
 		defer run.rememberPorts(ctx)
 		return &run.outcome, run.cleanup(ctx)
@@ -192,8 +194,12 @@ type run struct {
 	// attended is set for an undo that a user asked for. ifIdle, unless nil, is the error for a plan without actions.
 	attended bool
 	ifIdle   error
-	// mayStayDown has the services that had failed before the run that somebody asks to undo.
+	// mayStayDown has the services that had failed before the run that somebody asks to undo, and
+	// the Compose projects of that run.
 	mayStayDown []string
+	// undoneLog is the run that an undo reverts, and reversal describes the catalog for that.
+	undoneLog *journal.Log
+	reversal  *undo.Result
 	// isAskedFor is set for an undo that may be refused.
 	isAskedFor bool
 	// isGuardedUndo is set for an undo that is protected against lock-outs like an apply.

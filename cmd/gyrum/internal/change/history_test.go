@@ -380,10 +380,20 @@ func (s *sequence) undoOlder(run string) {
 	later := maps.Clone(s.work)
 	r := s.do(undoOf(run))
 	s.judgeLaterWork(run, later, before)
-	if r.IsRefused {
+	if s.objectsToEdit(r) || r.IsRefused {
 		r = s.do(overruling(run))
 	}
 	s.judgeForeign(before, r)
+}
+
+// objectsToEdit reports whether an undo was refused for a manual edit, of which there must be one.
+func (s *sequence) objectsToEdit(r result) bool {
+	objects := slices.Contains(r.Objections, "discard a manual edit")
+	facts := fmt.Sprint(factsOf(s.host))
+	if objects && !strings.Contains(facts, "mine") && !strings.Contains(facts, "# kept") {
+		s.Fatalf("nobody has edited a file: %s", r.text)
+	}
+	return objects
 }
 
 // noteWork remembers what a successful apply has changed, unless it has overwritten a manual edit.
@@ -489,11 +499,11 @@ func (s *sequence) undo() {
 	hadTypo := slices.ContainsFunc(slices.Collect(maps.Values(before)), func(state string) bool { return strings.Contains(state, changetest.Broken) })
 	beforeUndo := factsOf(s.host)
 	r := s.do(undoOf("last"))
-	if r.IsRefused && hadTypo {
+	if r.IsRefused && (hadTypo || s.objectsToEdit(r)) {
 		r = s.do(overruling(r.Undoes.RunID))
 	}
 	s.judgeForeign(beforeUndo, r)
-	if r.code == drift.ExitOK {
+	if r.code == drift.ExitOK || r.Remains() != "" {
 		s.judgeUndo(before, r)
 	} else if !hadTypo && len(r.Lost) == 0 {
 		s.Fatal("property 3: the undo has failed without a cause")

@@ -59,7 +59,7 @@ func (r *run) planImagesOfUndo(ctx context.Context, e *engine.Engine) error {
 	}
 
 	keepsService := false
-	if len(r.Projects) > 0 {
+	if len(r.Down) == 0 && len(updated.Projects(items, nil)) > 0 { // the undo of an outage is harmless to data
 		now, err := docker.Local().Survey(ctx)
 		if err != nil {
 			return err

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"gyrum.ai/cmd/gyrum/internal/change/updated"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/journal"
@@ -33,6 +34,22 @@ func failedBefore(log *journal.Log) (services []string) {
 	return services
 }
 
+// projectsOf returns the ids of the Compose projects that a run was to bring up, apart from those
+// that Request.Projects leaves out.
+func (r *run) projectsOf(log *journal.Log) (ids []string) {
+	items := log.Items
+	if len(r.Projects) > 0 {
+		items, _ = updated.Select(items, r.Projects)
+	}
+
+	for _, it := range items {
+		if canonical.Members(it.Declared).Text("state") == "up" && !slices.Contains(ids, it.Resource.ID) {
+			ids = append(ids, it.Resource.ID)
+		}
+	}
+	return ids
+}
+
 // noteLeftDown sets Outcome.LeftDown.
 func (r *run) noteLeftDown(ctx context.Context, e *engine.Engine) {
 	if len(r.mayStayDown) == 0 {
@@ -42,15 +59,18 @@ func (r *run) noteLeftDown(ctx context.Context, e *engine.Engine) {
 	now := e.Snapshot(ctx)
 	var down []string
 	for _, name := range r.mayStayDown {
-		isBroken := slices.ContainsFunc(now.Findings, func(f verdict.Finding) bool { return f.ServiceDown() == name })
-		if isBroken || !slices.Contains(now.Active, name) {
+		isBroken := slices.ContainsFunc(now.Findings, func(f verdict.Finding) bool {
+			return f.ServiceDown() == name || (f.ServiceDown() != "" && f.Resource == name)
+		})
+		isUnit := strings.HasSuffix(name, ".service")
+		if isBroken || (isUnit && !slices.Contains(now.Active, name)) {
 			down = append(down, name)
 		}
 	}
 
 	if len(down) > 0 {
-		r.outcome.LeftDown = fmt.Sprintf("the undo leaves %s down, as before the undone change; correct the catalog "+
-			"and apply, or undo the change that caused the failure, which %s lists",
+		r.outcome.LeftDown = fmt.Sprintf("the undo leaves %s down; correct the catalog and apply, "+
+			"or undo the change that caused the failure, which %s lists",
 			strings.Join(down, " and "), advice.Command("history", "-v"))
 	}
 }

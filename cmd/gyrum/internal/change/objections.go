@@ -22,6 +22,9 @@ import (
 const (
 	discardsWork     = "discard later work"
 	returnsToFailure = "return to a known failure"
+	discardsEdit     = "discard a manual edit"
+	downgradesData   = "downgrade a working service with data"
+	breaksLogin      = "restore a password that its account no longer has"
 )
 
 // Despite returns the part of the question about an undo that names its objections, or "".
@@ -49,6 +52,9 @@ func (r *run) object(ctx context.Context, e *engine.Engine) error {
 	if r.noteLaterWork(actions) {
 		objections = append(objections, discardsWork)
 	}
+	if r.isOfPerson() {
+		objections = append(objections, r.objectToHarm(ctx, e, actions)...)
+	}
 	r.outcome.Objections = objections
 
 	controllerDecides := r.Confirmer.Via == ViaSSH
@@ -57,6 +63,47 @@ func (r *run) object(ctx context.Context, e *engine.Engine) error {
 	}
 	r.outcome.IsRefused = true
 	return Refusal("this undo would " + strings.Join(objections, " and "))
+}
+
+// objectToHarm returns the objections about what no run has recorded: manual edits, the data of
+// services, and the passwords of accounts. It tells the user.
+func (r *run) objectToHarm(ctx context.Context, e *engine.Engine, actions func() []drift.Item) (objections []string) {
+	if len(r.reversal.Edited) > 0 {
+		r.Observer.List("The undo discards manual edits of:", r.reversal.Edited)
+		r.Observer.Note("to keep them, revert your commit in the catalog, and apply that with --keep-edits")
+		objections = append(objections, discardsEdit)
+	}
+
+	var downgrades []string
+	if !r.reapplies() {
+		downgrades = e.Downgrades(ctx, r.undoneLog.After, actions)
+	}
+	if len(downgrades) > 0 {
+		r.Observer.List("These work, and their earlier images may not read their data any more:", downgrades)
+		objections = append(objections, downgradesData)
+	}
+
+	for _, w := range r.reversal.Mismatched {
+		r.Observer.Note("%s keeps its new password: %s", w.Account, w.Text)
+	}
+	if len(r.reversal.Mismatched) > 0 {
+		objections = append(objections, breaksLogin)
+	}
+	return objections
+}
+
+// reapplies reports whether the undo returns to the later state, because it takes back an undo.
+func (r *run) reapplies() bool {
+	isForward := false
+	for log := r.undoneLog; log != nil && log.Start != nil && log.Start.Origin.Undoes != ""; {
+		isForward = !isForward
+		earlier, err := r.state.Run(log.Start.Origin.Undoes)
+		if err != nil || earlier.Summary.RunID >= log.RunID {
+			break
+		}
+		log = earlier.Log
+	}
+	return isForward
 }
 
 // actionsOf returns what the undo whose catalog the engine has would execute.

@@ -68,7 +68,7 @@ func TestAnUndoNamesTheKeysThatSomebodyHasAdded(t *testing.T) {
 		b.converge("", lines(entry{kind: "guest", name: "ann"}))
 		appendTo(b.Machine, bobsKeys, publicKey("by-hand")+"\n")
 
-		b.do(undoOf("last")).want(drift.ExitOK, bobsKeys+" (SSH key ann0, by-hand)")
+		b.do(undoOf("last")).want(drift.ExitRefused, bobsKeys+" (SSH key ann0, by-hand)")
 	})
 }
 
@@ -90,7 +90,6 @@ func TestWhatDoesNotBlockAnUndo(t *testing.T) {
 	}
 	for name, meanwhile := range map[string]func(*bench){
 		"a later restart of the same service": func(b *bench) { b.converge("", site("new", "changed")) },
-		"a manual edit":                       func(b *bench) { appendTo(b.Machine, changetest.AppConfig, "mine") },
 		"a later change that was undone": func(b *bench) {
 			b.do(undoOf(b.converge("", site("newer", "")).run())).want(drift.ExitOK)
 		},
@@ -168,12 +167,13 @@ func TestAPartialUndoAfterARepair(t *testing.T) {
 
 				b.setSecret("fixed")
 				b.converge("", c.config("fixed"), c.withRepair)
+				b.dropSealedCopies()
 
 				undone := b.do(undoOf("last"))
 				if c.isRefused {
 					undone.want(drift.ExitRefused, "cannot be undone", "known failure")
 				} else {
-					undone.want(drift.ExitOK, "cannot be undone").lacks("has failed")
+					undone.want(drift.ExitDrift, "cannot be undone").lacks("has failed")
 				}
 				b.wantContent(changetest.AppConfig, "fixed")
 				b.wantContent(note, "old")
@@ -307,8 +307,9 @@ func TestACertificateStaysWithItsKey(t *testing.T) {
 		}
 		renew("old")
 		certificate := renew("new")
+		b.dropSealedCopies()
 
-		b.do(undoOf("last")).want(drift.ExitOK, "file /srv/crt: it stays, because it belongs to the key /srv/key")
+		b.do(undoOf("last")).want(drift.ExitDrift, "file /srv/crt: it stays, because it belongs to the key /srv/key")
 		b.wantContent("/srv/crt", certificate)
 		if !strings.HasSuffix(b.Content("/srv/other"), "old") {
 			b.t.Error("the certificate of another key was not restored")

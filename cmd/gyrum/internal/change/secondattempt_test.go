@@ -69,7 +69,7 @@ func TestAnOlderUndoDoesNotGoThroughALaterLink(t *testing.T) {
 		created := b.converge(prunes, lines(entry{kind: "path", name: "a", shape: "directory"})).run()
 		b.converge(prunes, lines(entry{kind: "path", name: "a", shape: "link"}))
 
-		b.do(undoOf(created)).want(drift.ExitOK, "has become a symlink")
+		b.do(undoOf(created)).want(drift.ExitDrift, "has become a symlink")
 		b.wantContent(linkTarget+"/page", "page")
 	})
 }
@@ -81,7 +81,7 @@ func TestAnUndoDoesNotGoThroughALinkThatAPersonHasMade(t *testing.T) {
 	}
 	s.must(os.Symlink("other", s.root+"/d"))
 
-	s.do("undo")
+	s.change("failed-undo", nil)
 	s.do("is other/f mine")
 }
 

@@ -13,6 +13,7 @@ import (
 
 	"gyrum.ai/cmd/gyrum/internal/local"
 	"gyrum.ai/cmd/gyrum/internal/ui/exit"
+	"gyrum.ai/cmd/gyrum/internal/ui/text"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/drift"
@@ -34,6 +35,8 @@ func (r *run) undo(ctx context.Context) error {
 		r.isPartialUndo = len(result.Impossible)+len(result.Kept) > 0
 		r.outcome.Lost = result.Impossible
 		r.outcome.EditedSince = result.Later
+		r.undoneLog = run.Log
+		r.reversal = result
 		takesBackUndo := undo.IsUndo(run.Log) && !r.attended
 		if takesBackUndo { // nothing returns that was not there a moment ago
 			result.Returning = nil
@@ -50,17 +53,19 @@ func (r *run) undo(ctx context.Context) error {
 		if !r.AutoConfirm && r.ConfirmPlan == "" {
 			r.noteEach("the undo restores", result.Returning)
 		}
-		if r.attended && len(result.Impossible) > 0 {
+		if r.isOfPerson() && len(result.Unrestored) > 0 {
+			r.outcome.Unrestored = "the undo is incomplete, because it cannot restore " + text.SomeNames(result.Unrestored)
+		} else if r.attended && len(result.Impossible) > 0 {
 			r.ifIdle = fmt.Errorf("nothing was restored: what run %s changed either cannot be undone or is already as before", id)
 		}
 		if r.isAskedFor && r.Confirmer.Approval == "" { // a failure would stop the rollout of a hub
-			r.mayStayDown = failedBefore(run.Log)
+			r.mayStayDown = slices.Concat(failedBefore(run.Log), r.projectsOf(run.Log))
 		}
 		if r.testsUndo() {
 			ctx = host.PartlyUndoing(ctx)
 		}
 		switch r.outcome.Undoes = &run.Summary; {
-		case result.Resources > 0:
+		case result.Resources > 0, r.outcome.Unrestored != "": // an empty run records that it is done
 			err := r.apply(ctx, c)
 			if r.outcome.Changed {
 				r.noteEach("the undo has restored", result.Returning)
@@ -78,9 +83,6 @@ func (r *run) undo(ctx context.Context) error {
 			err = r.idle(ctx, c)
 		}
 
-		if r.outcome.LeftDown != "" && r.Confirmer.Via != ViaSSH { // a controller first goes on to other hosts
-			err = errors.New(r.outcome.LeftDown)
-		}
 		if len(r.Origin.Revoked) > 0 { // they may still lock somebody out, so the run awaits its confirmation
 			r.noteEach("the undo has not restored the revoked", r.Origin.Revoked)
 			unmarked := markUnconfirmed(r.Config.StateDir, id, func(u *unconfirmedRun) { u.Revokes = true })
@@ -89,6 +91,19 @@ func (r *run) undo(ctx context.Context) error {
 		return errors.Join(err, r.undone(ctx, id))
 	})
 }
+
+// endUndo adds to the result of an undo that it is incomplete. The journal has it as done, and a
+// controller first goes on to the other hosts.
+func (r *run) endUndo(failure error) error {
+	remains := r.outcome.Remains()
+	if failure != nil || remains == "" || r.Confirmer.Via == ViaSSH {
+		return failure
+	}
+	return exit.With(drift.ExitDrift, errors.New(remains))
+}
+
+// Remains returns the sentences about what an undo leaves unrestored or down, or "".
+func (o *Outcome) Remains() string { return strings.TrimSpace(o.Unrestored + "\n" + o.LeftDown) }
 
 // leftReset returns the resources of custom types that a run has not set, because their unit has
 // failed. They are no objection to an automatic undo, because the service would then stay down.

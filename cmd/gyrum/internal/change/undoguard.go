@@ -16,8 +16,7 @@ import (
 // mayRefuse reports whether the undo of a run may be refused, or taken back after a lock-out. It
 // may not if it only ends a failed change, or if the timer would undo that run anyway.
 func (r *run) mayRefuse(id string) bool {
-	endsFailedChange := !r.attended || (r.Confirmer.Via == ViaSSH && r.AutoConfirm)
-	if endsFailedChange {
+	if r.endsFailedChange() {
 		return false
 	}
 
@@ -27,6 +26,13 @@ func (r *run) mayRefuse(id string) bool {
 	}
 	return pending == nil || pending.Run != id
 }
+
+func (r *run) endsFailedChange() bool {
+	return !r.attended || (r.Confirmer.Via == ViaSSH && r.AutoConfirm)
+}
+
+// isOfPerson reports whether a person has asked for the undo, locally or over SSH.
+func (r *run) isOfPerson() bool { return !r.endsFailedChange() && r.Confirmer.Approval == "" }
 
 // isFinal reports whether the run is an undo that nothing takes back.
 func (r *run) isFinal() bool { return r.Kind == Undo && !r.isGuardedUndo }

@@ -170,7 +170,7 @@ func TestPruningStopsAProjectAndKeepsItsContainers(t *testing.T) {
 	})
 }
 
-func TestPruningSparesAFileThatAnUndoCouldNotRestore(t *testing.T) {
+func TestPruningSparesAFileWithASecret(t *testing.T) {
 	changetest.NeedRoot(t)
 	onServer(t, annsRule, func(b *bench) {
 		b.setSecret("the only copy")
@@ -268,6 +268,7 @@ func TestAnUndoThatLeavesAFileDoesNotBreakItsService(t *testing.T) {
 		b.converge("", secret, changetest.File(plain, "listen 2;\n"))
 		b.setSecret("listen 2;\n")
 		b.converge("", secret, changetest.File(plain, "listen 3;\n"))
+		b.dropSealedCopies()
 		b.do(undoOf("last")).want(drift.ExitError, "would not start")
 		b.wantContent(plain, "listen 3;\n")
 	})

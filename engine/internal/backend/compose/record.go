@@ -51,6 +51,8 @@ type serviceRecord struct {
 	// Image and ImageID are those of its containers.
 	Image   string `json:"image,omitempty"`
 	ImageID string `json:"image_id,omitempty"`
+	// Earlier has the images that it had under other names, newest first.
+	Earlier []namedImage `json:"earlier_images,omitempty"`
 	// Anonymous has the targets of the anonymous volumes in its files. The others are those of its image.
 	Anonymous []string `json:"anonymous,omitempty"`
 }
@@ -91,6 +93,7 @@ func (p *project) newRecord(inputs map[string]Version) (record, error) {
 			continue
 		}
 		service := serviceRecord{Containers: r.Services[name].Containers + 1, Hash: c.Compose.ConfigHash, Image: c.Image, ImageID: c.ImageID}
+		service.Earlier = p.record.Services[name].imagesBesides(c.Image)
 		if s := p.Services[name]; s != nil && s.Build != nil {
 			service.Build = s.Build.Digest
 		}

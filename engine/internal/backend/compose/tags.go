@@ -14,7 +14,7 @@ import (
 // This file keeps the recreation of a container from changing its image. A host has only one image
 // for each tag, although its projects may run different ones under that name.
 
-// sharedTag is a tag that points at the image of another project.
+// sharedTag is a tag that points at another image than the one that a project needs.
 type sharedTag struct {
 	// own is the id of the image that this project runs, and present is the one that the tag has.
 	own, present string
@@ -25,6 +25,10 @@ type sharedTag struct {
 func (c *change) admitMovedTags(ctx context.Context, services []string) error {
 	c.sharedTags = map[string]sharedTag{}
 	for _, name := range services {
+		if err := c.returnToEarlierImage(ctx, name, services); err != nil {
+			return err
+		}
+
 		was := c.lastImage(name)
 		tagged, hasMoved, err := c.hasMoved(ctx, name)
 		if err != nil {

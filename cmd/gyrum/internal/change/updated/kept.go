@@ -45,7 +45,7 @@ func Keeper(items []drift.Item, after *drift.Report, now docker.State) func(drif
 			return ""
 		}
 		return "it has not failed, and its old image may not read its data any more; " +
-			"an undo without --project includes it"
+			"to downgrade it, name its old image in the Compose file"
 	}
 }
 
@@ -67,7 +67,10 @@ func serviceOf(u drift.ImageUpdate, after *drift.Report, now docker.State) servi
 		wasStoppedBroken := c.Condition == docker.Halted && (c.Restarts > 0 || s.failure == pastFailure)
 		// Otherwise, the repeat of an undo would find no failure, and take back the rest.
 		wasTakenBack := c.ImageID == u.From.ID
-		if isBroken || wasStoppedBroken || wasTakenBack {
+		switch {
+		case wasTakenBack && isBroken: // its old image fails too, so another update may be the cause
+			s.failure = noFailure
+		case isBroken, wasStoppedBroken, wasTakenBack:
 			s.failure = presentFailure
 		}
 	}

@@ -79,6 +79,7 @@ func TestWhichServicesKeepTheirImages(t *testing.T) {
 		"a failure during the soak":  {now: now{"proxy": loops}, want: allWithData},
 		"a loop that was stopped":    {now: now{"proxy": {Condition: docker.Halted, Restarts: 9}}, want: allWithData},
 		"the repeat of an undo":      {now: now{"proxy": {Condition: docker.Works, ImageID: "old"}}, want: allWithData},
+		"the old image fails too":    {reported: "proxy", now: now{"proxy": {Condition: docker.Loops, ImageID: "old"}}},
 		"the same image and data":    {now: now{"worker": loops}, want: "thumbs db stats"},
 		"only the same image":        {now: now{"stats": {Condition: docker.Sick}}, want: "web worker thumbs db"},
 		"a database that recovered":  {reported: "db proxy", now: now{"proxy": loops}, want: allWithData},

@@ -32,7 +32,7 @@ func (c *Controller) report(h *host, kind change.Kind) *remote.Reply {
 		return &remote.Reply{Exit: drift.ExitRefused, Stderr: "not started"}
 	}
 	a := &account{Controller: c, host: h, kind: kind, result: *h.reply}
-	if h.fault != noFault || h.isUnrepaired() {
+	if h.fault != noFault {
 		a.result.Exit = drift.ExitError
 	}
 	if h.interrupted && h.detached {
@@ -45,6 +45,7 @@ func (c *Controller) report(h *host, kind change.Kind) *remote.Reply {
 	if h.rebootTime > 0 {
 		a.tell("%s", h.rebootText())
 	}
+	a.tell("%s", h.reply.Unrestored)
 	a.tell("%s", h.reply.LeftDown)
 	for _, attempts := range h.unwell.Attempts() {
 		a.tell("the host has not recovered: %s", attempts[len(attempts)-1])

@@ -213,6 +213,8 @@ func (c *Controller) runWaves(waves [][]string, plan *jointPlan, q change.Reques
 			h := c.hostNamed(name)
 			unprinted := &remote.Reply{Run: h.reply.Run, Suspects: h.reply.Suspects, NothingToRestore: h.reply.NothingToRestore, Lost: h.reply.Lost}
 			unprinted.Patch = h.reply.Patch
+			unprinted.LeftDown = h.reply.LeftDown
+			unprinted.Unrestored = h.reply.Unrestored
 			unprinted.Problems = h.reply.Problems
 			unprinted.DroppedAccess = h.reply.DroppedAccess
 			h.outcome = outcome{stage: started, attempt: h.attempt, reply: unprinted}

@@ -81,8 +81,17 @@ func (c *Controller) planUndo(h *host, asked change.Request, onlyRollout bool) {
 	h.planned.Lost = nil // its messages have that list
 }
 
+// hasIncompleteUndo reports whether an undo is done on the host, but leaves a file unrestored or
+// the host unrepaired. That changes only the exit code.
+func (h *host) hasIncompleteUndo() bool {
+	if h.stage == started {
+		return h.isUnrepaired() || h.reply.Unrestored != ""
+	}
+	return h.planned != nil && h.planned.Unrestored+h.planned.LeftDown != ""
+}
+
 // isUnrepaired reports whether an undo has run to its end, but leaves a service down, or the host
-// with a failure of the resources that it has changed. That fails the command, and stops no other host.
+// with a failure of the resources that it has changed. That stops no other host.
 func (h *host) isUnrepaired() bool {
 	isUndo := h.planned != nil && h.planned.Undoes != ""
 	if !isUndo || !h.succeeded() {

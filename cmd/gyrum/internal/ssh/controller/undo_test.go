@@ -1,6 +1,9 @@
 package controller_test
 
 import (
+	"crypto/sha256"
+	"fmt"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -153,6 +156,37 @@ func TestAnUndoAfterARepairByHandIsRecorded(t *testing.T) {
 	}, "a")
 }
 
+func TestAnUndoOfAManualEditIsAskedAbout(t *testing.T) {
+	withFleet(t, func(f *fleet) {
+		for _, content := range []string{"old", "new"} {
+			f.declare(file(motd, content))
+			f.apply().want(drift.ExitOK)
+		}
+		f.hosts["b"].FS.AddFile(motd, "mine", 0o644)
+
+		f.undo("last").want(drift.ExitRefused, "discard a manual edit", "--allow-rollback").changed("")
+		f.undo("last", typesYes).want(drift.ExitOK, "and discard a manual edit?")
+		f.wantContents(motd, "old", "old")
+	})
+}
+
+func TestAnIncompleteUndoGoesOnAndExitsWith2(t *testing.T) {
+	for _, issue := range []string{"", "other"} { // without a second file, the host a has nothing to restore
+		withFleet(t, func(f *fleet) {
+			f.declare(file(motd, "old"), file("/etc/issue", ""))
+			f.apply().want(drift.ExitOK)
+			f.declare(file(motd, "new"), file("/etc/issue", issue))
+			f.apply().want(drift.ExitOK)
+			f.must(os.Remove(fmt.Sprintf("%s/contents/%x", f.hosts["a"].StateDir, sha256.Sum256([]byte("old")))))
+
+			f.undo("last").want(drift.ExitDrift, "it cannot restore "+motd).lacks("Once that is corrected")
+			f.wantContents(motd, "new", "old")
+			f.wantContents("/etc/issue", "", "")
+			f.undo("last").want(drift.ExitOK, "is already undone")
+		})
+	}
+}
+
 func TestNoUndoReturnsToAKnownFailure(t *testing.T) {
 	runAll(t, map[string]func(*fleet){
 		"the undo of the first attempt ends both failures": func(f *fleet) {
@@ -174,7 +208,7 @@ func TestNoUndoReturnsToAKnownFailure(t *testing.T) {
 			f.apply().want(drift.ExitOK).lacks("ssh undo --")
 			f.undo("last").want(drift.ExitRefused, "return to a known failure")
 			f.wantContents(changetest.AppConfig, "fixed", "fixed")
-			f.undo("last", typesYes).want(drift.ExitError, "and return to a known failure?",
+			f.undo("last", typesYes).want(drift.ExitDrift, "and return to a known failure?",
 				"✗ a the undo leaves app.service down", "1 host converged. The undo has not repaired a.")
 			f.wantContents(changetest.AppConfig, changetest.Broken+" again", changetest.Working)
 		},

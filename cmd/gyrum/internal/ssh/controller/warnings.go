@@ -61,13 +61,16 @@ func (h *host) markProblems() {
 	}
 }
 
-// exitCode returns the code that a host's result has for the user. Its own lacks the problems,
-// because decisions read it.
+// exitCode returns the code that a host's result has for the user. Its own lacks the problems and
+// what an undo leaves, because decisions read it.
 func (c *Controller) exitCode(h *host) int {
-	if c.failsForProblems && h.result.Exit == drift.ExitOK && h.problems() > 0 {
+	if h.result.Exit != drift.ExitOK {
+		return h.result.Exit
+	}
+	if h.hasIncompleteUndo() || (c.failsForProblems && h.problems() > 0) {
 		return drift.ExitDrift
 	}
-	return h.result.Exit
+	return drift.ExitOK
 }
 
 // remainingProblems returns a sentence about the problems of the hosts that a rollout leaves

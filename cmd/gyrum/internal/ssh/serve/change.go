@@ -34,6 +34,7 @@ func (s *Session) change(ctx context.Context) error {
 	s.reply.Login, s.reply.Undone, s.reply.Pending = outcome.Login, outcome.Undone, outcome.Pending
 	s.reply.Outage = outcome.Outage
 	s.reply.LeftDown = outcome.LeftDown
+	s.reply.Unrestored = outcome.Unrestored
 	s.reply.Unchanged = !outcome.Changed
 	s.reply.Reverted = outcome.Reverted
 	s.reply.Ledger.Objections = outcome.Objections
