@@ -176,8 +176,10 @@ func (result *Result) write(f *facts, dir, description string, things, readers [
 			result.lose(t, err.Error())
 			continue
 		}
-		if lost := cmp.Or(r.Lost, t.lostInCopy(r)); lost != "" {
-			result.lose(t, lost)
+		if r.Lost != "" {
+			result.lose(t, r.Lost)
+		} else if lost := t.lostInCopy(r); lost != "" { // what the run has changed comes back
+			result.Impossible = append(result.Impossible, fmt.Sprintf("%s: %s", t, lost))
 		}
 		hasSuccessor := t.isFormer || t.changesKind && r.Declared["state"] != "absent"
 		if !hasSuccessor && t.changedSince(unchanged) && !t.isAsBefore(unchanged) {

@@ -62,10 +62,10 @@ func TestAdoptedPasswordsAreSharedSecrets(t *testing.T) {
 		t.Errorf("old passwords remain: %s", r)
 	}
 
-	// The undo of a rotation warns, and the way that it names works.
+	// The undo of a rotation is refused, and the way that it names works.
 	const rotated = "secrets/old/mysql-backup-password.age"
 	m.operator(0, "cd ~/new; cp "+rotated+" ~/kept; gyrum secret generate --force "+rotated+" && gyrum ssh apply old --auto-confirm")
-	m.operator(0, "cd ~/new; gyrum ssh undo old --auto-confirm", "/etc/mysql/backup.cnf will not match the account", "restore "+rotated+" from git and apply")
+	m.operator(3, "cd ~/new; gyrum ssh undo old --auto-confirm", "/etc/mysql/backup.cnf will not match the account", "restore "+rotated+" from git and apply")
 	m.operator(0, "cd ~/new; cp ~/kept "+rotated+"; gyrum ssh apply old --auto-confirm", "1 host converged")
 	expectShop(t, old)
 

@@ -127,6 +127,7 @@ func TestComposeDeploysOnlyWhatHasChanged(t *testing.T) {
 	m.Shell(mediaCompose + "stop db") // the project is then due anyway, so its item does not name the file
 	m.inCatalog(1, apply, "no container was changed")
 	m.Shell("cp /tmp/media.yaml /c/host-roles")
+	m.replace("host-roles/media.yaml", "type: compose,", "type: compose, undo_with_data: true,")
 	m.replace(mediaFile, "web:misspelled", "web:crash")
 	m.inCatalog(1, apply, "and was undone")
 	m.answers(app, "1")

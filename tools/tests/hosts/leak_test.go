@@ -280,7 +280,7 @@ func TestPrivateValuesDoNotLeak(t *testing.T) {
 	if modes := m.Shell("stat -c %a /var/lib/gyrum/contents /var/lib/gyrum/contents/* | sort -u"); modes != "600\n700" {
 		t.Errorf("others can read the copies: %s", modes)
 	}
-	m.run(0, "undo", "last", "--auto-confirm", "-v")
+	m.run(2, "undo", "last", "--auto-confirm", "-v") // the targets of private links are not kept
 	m.everyCheck(1)
 	m.everyRecord()
 	if got := m.Shell("cat /srv/open/file"); len(m.forms["File"].In([]byte(got))) == 0 {

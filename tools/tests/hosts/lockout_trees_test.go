@@ -54,5 +54,5 @@ func (o outside) treesComeBack() {
 
 	o.applies(0, "- {type: directory, path: /etc/sudoers.d/nested, only_declared: true, force: true}\n- {type: directory, path: /srv/tree/a, state: absent, force: true}")
 	o.isRestored()
-	o.operator(0, "gyrum ssh undo --auto-confirm", "cannot be undone", "/srv/tree/a")
+	o.operator(2, "gyrum ssh undo --auto-confirm", "cannot be undone", "/srv/tree/a")
 }

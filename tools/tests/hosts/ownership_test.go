@@ -104,7 +104,7 @@ func undoOfAnOwner(m *managed) {
 	m.resources(`- {type: file, path: /srv/u/setid, mode: "0755", owner: op}`)
 	m.converge()
 	m.Shell("runuser -u op -- sh -c 'echo new >/srv/u/setid'")
-	m.exits(0, m.undo().result)
+	m.exits(0, m.undo("--allow-rollback").result)
 	m.prints("stat -c %a:%U /srv/u/setid; cat /srv/u/setid", "4755:root\nold")
 
 	m.resources(`

@@ -52,7 +52,7 @@ func TestAnUndoBringsBackWhatWasThere(t *testing.T) {
 	m.apply() // with nothing to do
 	m.Write("/etc/web.conf", "by hand\n")
 	m.check("--save") // as a timer does
-	o := m.undo()
+	o := m.undo("--allow-rollback")
 	if o.code != 0 || !strings.Contains(o.result.Stderr, "command:once") || !strings.Contains(o.result.Stderr, "reverts any such change that is still in effect:\n  /etc/web.conf\n") {
 		t.Errorf("undo: %s", o)
 	}

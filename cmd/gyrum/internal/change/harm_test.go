@@ -73,6 +73,27 @@ func TestAnUndoOfAManualEditNeedsConsent(t *testing.T) {
 	}
 }
 
+func TestADefaultModeIsNoManualEdit(t *testing.T) {
+	onMachine(t, func(b *bench) {
+		b.FS.Add("/etc/app/file", fsys.Info{Kind: fsys.KindFile, Mode: 0o664, UID: 4242, GID: 4242}, "old")
+		b.FS.AddDir("/etc/app/dir", 0o775, 4242, 4242)
+		b.converge("", "- {type: file, path: /etc/app/file, content: new}\n- {type: directory, path: /etc/app/dir}\n")
+		b.do(undoOf("last")).want(drift.ExitOK)
+	})
+}
+
+func TestAnUndoRestoresASecretInAPublicFile(t *testing.T) {
+	changetest.NeedRoot(t)
+	onMachine(t, func(b *bench) {
+		for _, mode := range []string{"0644", "0600"} {
+			b.setSecret("secret " + mode)
+			b.converge("", "- {type: file, path: /etc/app/key, mode: '"+mode+"', content: "+secretRef+"}\n")
+		}
+		b.do(undoOf("last")).want(drift.ExitOK)
+		b.wantContent("/etc/app/key", "secret 0644")
+	})
+}
+
 func TestAManualEditDoesNotStopTheTimer(t *testing.T) {
 	onServer(t, annsRule, func(b *bench) {
 		b.converge("", changetest.File("/srv/file", "old"))
