@@ -168,6 +168,9 @@ func (e *Engine) planOptions(ctx context.Context, o CheckOptions) plan.Options {
 		options.LastWayIn = e.lastWayIn
 	}
 	options.Unremovable = e.reader.Unremovable
+	if !e.config.Partial { // an undo restores the modes that the host had
+		e.guardExposure(&options)
+	}
 	if e.hasBaseline() && !e.config.Partial {
 		options.Origins = e.originsOfCheck
 	}

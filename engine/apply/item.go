@@ -93,7 +93,9 @@ func (r *run) recheck(members []*member) {
 		}
 		return remaining
 	}
-	for i, now := range plan.Recheck(r.work, r.BeforeAction(r.work), steps, changing) {
+	rechecked := plan.Recheck(r.work, r.BeforeAction(r.work), steps, changing)
+	r.BlockExposingNow(rechecked)
+	for i, now := range rechecked {
 		r.compare(members[i], now, ours[i])
 		r.noteStart(members[i], now)
 	}

@@ -42,6 +42,8 @@ type Resource struct {
 	Pos Position
 	// Template is the path of the template from which the resource's text was rendered, if there is one.
 	Template string `json:"-"`
+	// HasDefaultMode is set if Declared has a mode that no manifest writes out.
+	HasDefaultMode bool `json:"-"`
 	// ImpliedBy is set for a directory that no manifest lists. It has the resources whose parents or create_home ask for it.
 	ImpliedBy []*Resource `json:"-"`
 	// CoveredMounts has the ids of the mounts that are inputs only because a pattern for files covers their paths. Such an input is the

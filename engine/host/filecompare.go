@@ -25,6 +25,9 @@ type Comparison struct {
 	Private bool
 	// WillBePrivate is like Private, but also covers a file that does not exist yet.
 	WillBePrivate bool
+	// HasSecrets reports whether the file has, had or will have a secret. That makes it private
+	// whatever its mode is.
+	HasSecrets bool
 	// WasDeclared reports whether Have is private, and is the content without secrets that the
 	// catalog declared when the host last matched it. Only Engine.Compare sets it.
 	WasDeclared bool
@@ -73,6 +76,7 @@ func (r *Reader) Compare(ctx context.Context, res *drift.Resource, limit int64) 
 	if err != nil {
 		return c, true, err
 	}
+	c.HasSecrets = r.holdsSecret(pathOf(res)) || len(once) > 0 || expands(res)
 	c.Private, err = r.readOld(res, &c, limit)
 	if c.TooLarge = c.TooLarge || int64(len(c.Want)) > limit; c.TooLarge {
 		c.Have, c.Want = nil, nil
@@ -88,7 +92,7 @@ func (r *Reader) Compare(ctx context.Context, res *drift.Resource, limit int64) 
 func (c Comparison) withoutSecrets(ctx context.Context, r *Reader) (Comparison, error) {
 	err := r.withheld.Recognize(c.Want, c.Have)
 	if err != nil {
-		return Comparison{Private: c.Private}, err
+		return Comparison{Private: c.Private, HasSecrets: c.HasSecrets}, err
 	}
 	known := r.knowSecrets(ctx)
 	c.Have, c.Want = []byte(known.Hide(string(c.Have))), []byte(known.Hide(string(c.Want)))

@@ -10,6 +10,7 @@ import (
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/engine/internal/effect/exposure"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/internal/problem"
 )
@@ -114,6 +115,8 @@ type Options struct {
 	// Unremovable returns why the host would now refuse a forced removal by a resource, or "". It
 	// may be nil.
 	Unremovable func(*drift.Resource) string
+	// Exposure finds the actions that would open secrets or private data. It may be nil.
+	Exposure *exposure.Host
 	// Origins gets the steps of all checked resources, also of those that are in sync, and sets their Origin. It may be nil.
 	Origins func(ctx context.Context, prior PriorState, checked []*Step)
 	// Running reports whether an apply is under way. It is the kernel's lock file when nil.

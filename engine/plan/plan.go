@@ -72,6 +72,7 @@ func Make(ctx context.Context, o *Options, observer Observer) (*Plan, error) {
 	retireLate(p.Steps)
 	p.Steps = o.orderRemovals(p.Steps)
 	o.blockUnremovable(p.Steps)
+	o.blockExposing(p.Steps)
 	markHeldBack(p.Steps, &o.Target)
 	o.guard(ctx, p.Steps)
 	announceEnds(p.Steps)

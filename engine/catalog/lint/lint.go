@@ -41,7 +41,6 @@ const (
 	RuleFilled    = manifest.RulePlaceholder
 	RuleExpired   = "expired-rule"
 	RuleSkipped   = inert.RuleSkipped
-	RuleSecret    = "open-secret"
 	RuleLiteral   = "literal-secret"
 	RuleMissing   = "missing-secret"
 	RuleSigners   = "signers-file"
@@ -175,10 +174,6 @@ func Rules() []catalog.Rule {
 				"1-7 or 22-23,0-9. A date such as 30 February never comes. An unescaped % ends the command, so write date +\\%F. With CRLF line " +
 				"endings, the carriage return becomes a part of the command. Plans and checks warn too. If the job is meant that way, write the " +
 				"comment # lint:allow job-ignored directly above the resource."},
-		catalog.Rule{ID: RuleSecret, Title: "secrets are not world-readable",
-			Doc: "A file is world-readable by default, so every user of the host could read a secret in it. Give the resource a mode without " +
-				"permissions for others, such as mode: \"0600\". If the file is meant to be readable, write the comment # lint:allow " +
-				"open-secret directly above the resource."},
 		catalog.Rule{ID: RuleLiteral, Title: "settings hold no literal secrets",
 			Doc: "A resource of the type setting has a literal value for a key that means a secret, such as password. The value would appear " +
 				"in the catalog, in plans and in gyrum's journal. Store it with gyrum secret set db, and write value: ${secret:db} and " +

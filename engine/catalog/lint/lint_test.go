@@ -210,23 +210,10 @@ func TestSkippedFiles(t *testing.T) {
 	want(t, one(t, "r", "  - {type: directory, path: /etc/sysctl.d/old}\n"))
 }
 
-// The default mode of a file lets everybody read it, also a secret.
-func TestOpenSecrets(t *testing.T) {
-	const secret = `{secret_ref: "file:/etc/gyrum/secrets/a"}`
-	for fields, open := range map[string]bool{
-		"type: file, path: /a, content: " + secret:                             true,
-		"type: file, path: /a, content: " + secret + `, mode: "0640"`:          false,
-		"type: file, path: /a, content: " + secret + `, state: absent`:         false,
-		"type: env, path: /a, vars: {A: " + secret + `}`:                       false,
-		"type: env, path: /a, vars: {A: " + secret + `, B: "b"}, mode: "0644"`: true,
-		"type: env, path: /a, vars: {A: a}, mode: \"0644\"":                    false,
-	} {
-		var rules []string
-		if open {
-			rules = []string{"host-roles/r.yaml:5:5 open-secret"}
-		}
-		want(t, one(t, "r", "  - {"+fields+"}\n"), rules...)
-	}
+// A check finds open secrets, because only the host knows its directories.
+func TestTheCommentThatAllowedAnOpenSecretStaysValid(t *testing.T) {
+	const file = `  - {type: file, path: /a, content: {secret_ref: "file:/etc/gyrum/secrets/a"}}`
+	want(t, one(t, "r", "  # lint:allow open-secret\n"+file+"\n"))
 }
 
 func TestSecretPlaceholderWithoutSecrets(t *testing.T) {

@@ -74,7 +74,6 @@ func (l *linter) resources(r *catalog.RoleRecord) []*declared {
 		l.spelling(d)
 		l.reason(d)
 		l.placeholders(d)
-		l.openSecret(d)
 		l.literalSecret(d)
 		l.missingSecrets(d)
 		l.order(r, all, dirs, i)
@@ -125,18 +124,6 @@ func kebab(name string) string {
 func (l *linter) reason(d *declared) {
 	if d.Idempotent != nil && !*d.Idempotent && d.Reason == "" {
 		l.warn(d.Pos, RuleReason, d.ID+" runs at every apply, and there is no reason", "write reason: and why it has to be so; reports show it. Or give the command creates: and leave out idempotent: false")
-	}
-}
-
-// openSecret reports files with a secret that everybody on the host can read.
-func (l *linter) openSecret(d *declared) {
-	field, mode := "mode", d.Mode
-	if d.Field("secrets") != nil && d.Text("create") != "" {
-		field, mode = "create", d.Text("create")
-	}
-	isOpen := len(d.Secrets) > 0 && d.present() && strings.ContainsAny(mode[max(0, len(mode)-1):], "4567")
-	if isOpen && !l.allows(d, RuleSecret) {
-		l.warn(d.Pos, RuleSecret, d.ID+": everybody on the host can read the secret (mode "+mode+")", "write "+field+`: "0640" with the group of the service that reads it, or "0600" if only its owner does`)
 	}
 }
 

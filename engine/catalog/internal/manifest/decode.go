@@ -256,6 +256,7 @@ func (d *decoder) decode(res *Declared, def *schema.Alt, key string) {
 		case v == nil && f.Default == nil:
 		case f.Name == "mode" && reads("mode") && f.Alts[0].Kind == schema.String || v != nil && (f.Alts[0].Def == "Mode" || f.Alts[0].Def == "ModeOrKeep"):
 			both(f.Name, canonical.AppendString(scratch, fourDigits(cmp.Or(v, document.StringNode(f.Fallback())).Text)))
+			res.HasDefaultMode = res.HasDefaultMode || v == nil
 		case v == nil:
 			switch value := f.Default.(type) {
 			case string:

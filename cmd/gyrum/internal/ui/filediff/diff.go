@@ -48,7 +48,7 @@ func allLines(ctx context.Context, e *engine.Engine, it drift.Item, private, par
 	case !ok:
 		return nil, ""
 	case err == nil && c.Private && !private && !partly:
-		return nil, "the file is not world-readable: use --show-private, or run as root at a terminal"
+		return nil, "the file is " + whyPrivate(c) + ": use --show-private, or run as root at a terminal"
 	case whyNoLines(c, err) != "":
 		return nil, whyNoLines(c, err)
 	case c.Private && !private:
@@ -197,4 +197,12 @@ func HideSecrets(lines []string) {
 func isPlainSetting(line string) bool {
 	m := setting().FindStringSubmatch(line)
 	return m != nil && !catalog.IsLiteralSecret("PASSWORD", m[3])
+}
+
+// whyPrivate returns why the lines of a private file are hidden, as the end of "the file is".
+func whyPrivate(c host.Comparison) string {
+	if c.HasSecrets {
+		return "used for secrets"
+	}
+	return "not world-readable"
 }

@@ -1,0 +1,78 @@
+package engine
+
+import (
+	"errors"
+	"io/fs"
+	"slices"
+
+	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/drift/canonical"
+	"gyrum.ai/engine/host/files"
+	"gyrum.ai/engine/internal/backend/livestate"
+	"gyrum.ai/engine/internal/effect/exposure"
+	"gyrum.ai/engine/internal/history/baseline"
+	"gyrum.ai/engine/plan"
+)
+
+const reasonOpenSecret = "open-secret"
+
+// guardExposure lets a plan block what would open secrets or private data, and report the secrets
+// that are open already.
+func (e *Engine) guardExposure(o *plan.Options) {
+	h := &exposure.Host{
+		Tree: files.Own(e.machine.Reading().FS), Resources: e.target.Resources,
+		IsSelected: o.Selection.Keeper(), HasApplied: e.hasAppliedMode,
+	}
+	o.Exposure = h
+
+	otherWarnings := o.Warnings
+	o.Warnings = func(s *plan.Step) []drift.Reason {
+		warnings := otherWarnings(s)
+		if !isInSync(s) {
+			return warnings
+		}
+
+		text := h.Problem(&s.Resource)
+		if text != "" {
+			warnings = append(warnings, drift.Reason{Code: reasonOpenSecret, Text: text})
+		}
+		return warnings
+	}
+}
+
+// hasAppliedMode implements exposure.Host.HasApplied. An apply must have changed the path, and the
+// path must have had the declared mode when it was last in sync.
+func (e *Engine) hasAppliedMode(r *drift.Resource) bool {
+	b, err := e.baseline.Read(e.machine.Reading().FS, e.StateDir())
+	if err != nil {
+		return errors.Is(err, fs.ErrPermission) // this user cannot apply either
+	}
+
+	applied := b.Records[r.ID]
+	last, wasSeen := e.seen().Read(b)[r.ID]
+	if !wasSeen {
+		last = applied
+	}
+	if canonical.Members(last.Observed).Text("mode") != r.Text("mode") || e.isMountedSince(r, applied.Run, b) {
+		return false
+	}
+	if applied.Run != "" {
+		return true
+	}
+
+	isTracked, err := e.Applied().Tracked() // a record forgets its run when the declaration changes
+	return err == nil && isTracked(r)
+}
+
+// isMountedSince reports whether a declared mount may have put another file system at the path of
+// a resource after a run.
+func (e *Engine) isMountedSince(r *drift.Resource, run string, b *baseline.Baseline) bool {
+	return slices.ContainsFunc(e.target.Resources, func(mount drift.Resource) bool {
+		if !livestate.IsMount(&mount) || mount.Text("path") != r.Text("path") {
+			return false
+		}
+
+		record, isKnown := b.Records[mount.ID]
+		return !isKnown || record.Touched || record.Run > run
+	})
+}
