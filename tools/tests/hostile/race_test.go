@@ -50,7 +50,7 @@ func anACL(name string) error {
 
 var races = []race{
 	{"owner", `{type: file, path: "PATH", content: "yours\n", owner: "1500"}`, aFile("yours\n", 0o600), aFile(riches, 0o600)},
-	{"folder", `{type: directory, path: "PATH", owner: "1500"}`, func(name string) error { return os.Mkdir(name, 0o700) }, aFolder},
+	{"folder", `{type: directory, path: "PATH", mode: "0755", owner: "1500"}`, func(name string) error { return os.Mkdir(name, 0o700) }, aFolder},
 	{"line", `{type: line, path: "PATH", key: k, line: managed}`, aFile("mine\n", 0o644), aFile(riches, 0o600)},
 	{"env", `{type: env, path: "PATH", owner: "1500", vars: {NOTE: "yours"}}`, aFile("NOTE=yours\n", 0o644), aFile("NOTE='"+riches+"'\n", 0o600)},
 	{"secret", `{type: file, path: "PATH", content: "` + declared + `", mode: "0600"}`, anACL, aFile(riches, 0o600)},

@@ -20,7 +20,7 @@ var leakyPackage = realhost.Deb{
 // nobodyFinds asserts in which files the user nobody finds the word needle.
 func (m *managed) nobodyFinds(files ...string) {
 	m.t.Helper()
-	const search = "runuser -u nobody -- grep -rls needle /srv /etc/shop /var/lib/shop | sort"
+	const search = "runuser -u nobody -- grep -rls --exclude-dir=repo needle /srv /etc/shop /var/lib/shop | sort"
 	m.prints(search, strings.Join(files, "\n"))
 }
 

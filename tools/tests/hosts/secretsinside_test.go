@@ -50,7 +50,7 @@ func TestSecretsInsideFiles(t *testing.T) {
 	declare := func(port int, validate string) {
 		m.resources(fmt.Sprintf(`
 			- {type: file, path: /srv/app.ini, mode: "0600", content: "port = %d\npassword = ${secret:db}\n${secret:key}\n$${secret:x}\n", secrets: {%s, %s}, validate: %q}
-			- {type: file, path: /srv/app.json, source: app.json, secrets: {%[2]s}}
+			- {type: file, path: /srv/app.json, source: app.json, mode: "0644", secrets: {%[2]s}}
 			- {type: line, path: /srv/shared, create: "0600", key: a, line: "a ${secret:db}", match: "^a ", secrets: {%[2]s}}
 			- {type: systemd_unit, name: app.service, state: started, restart_on: ["file:/srv/app.ini"]}
 			- {type: line, path: /srv/shared, create: "0600", key: b, block: "${secret:key}", secrets: {%[3]s}}`, port, db, key, validate))

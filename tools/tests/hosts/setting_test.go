@@ -33,8 +33,8 @@ func TestSettings(t *testing.T) {
 	const resources = `
 		- {type: setting, path: /srv/a.ini, format: ini, section: main, key: workers, value: 4, validate: "! grep bad /srv/a.ini"}
 		- {type: setting, path: /srv/a.ini, format: ini, section: main, key: old, state: absent}
-		- {type: setting, path: /srv/a.ini, format: ini, section: new, key: workers, dialect: plain, value: "${secret:db}", secrets: {db: {secret_ref: "file:/etc/gyrum/secrets/db"}}}
-		- {type: setting, path: /srv/a.json, format: json, section: a.b, key: c.d, value: [0.5, null, "${secret:db}"], secrets: {db: {secret_ref: "file:/etc/gyrum/secrets/db"}}}
+		- {type: setting, path: /srv/a.ini, format: ini, section: new, key: workers, dialect: plain, create: "0644", value: "${secret:db}", secrets: {db: {secret_ref: "file:/etc/gyrum/secrets/db"}}}
+		- {type: setting, path: /srv/a.json, format: json, section: a.b, key: c.d, create: "0644", value: [0.5, null, "${secret:db}"], secrets: {db: {secret_ref: "file:/etc/gyrum/secrets/db"}}}
 		- {type: setting, path: /srv/new.json, format: json, key: k, value: null, create: "0600"}
 		- {type: setting, path: /etc/systemd/system/app.service, format: ini, section: Unit, key: Description, value: edited}
 		- {type: systemd_unit, name: app.service, state: started, restart_on: ["setting:/srv/a.ini#main.workers", "setting:/srv/a.json#**"]}`
