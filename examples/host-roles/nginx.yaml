@@ -1,5 +1,5 @@
 role: nginx
-version: 3
+version: 4
 description: Static sites and reverse proxies on nginx.
 values:
   # The sites, by DNS name. Other names get 404 over HTTP and no HTTPS connection. Debian's default site is turned off.
@@ -32,7 +32,7 @@ resources:
   - {type: package, name: nginx}
   - for_each: sites
     resources:
-      - {type: directory, when: {'each:value.root': "", 'each:value.proxy': ""}, path: "/srv/www/${each:key}", parents: true, owner: keep, group: keep}
+      - {type: directory, when: {'each:value.root': "", 'each:value.proxy': ""}, path: "/srv/www/${each:key}", parents: true, mode: keep, owner: keep, group: keep}
   - {type: symlink, path: /etc/nginx/sites-enabled/default, state: absent}
   - {type: file, path: /etc/nginx/conf.d/sites.conf, template: sites.conf.tmpl}
   - type: systemd_unit

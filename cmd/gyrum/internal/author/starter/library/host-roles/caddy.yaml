@@ -1,5 +1,5 @@
 role: caddy
-version: 4
+version: 5
 description: Static sites and reverse proxies on Caddy, with automatic HTTPS.
 values:
   # The address to which the certificate authority sends notices.
@@ -30,7 +30,7 @@ resources:
   - {type: package, names: [ca-certificates, caddy]}
   - for_each: sites
     resources:
-      - {type: directory, when: {'each:value.root': "", 'each:value.proxy': ""}, path: "/srv/www/${each:key}", parents: true, owner: keep, group: keep}
+      - {type: directory, when: {'each:value.root': "", 'each:value.proxy': ""}, path: "/srv/www/${each:key}", parents: true, mode: keep, owner: keep, group: keep}
   - {type: file, path: /etc/caddy/Caddyfile, template: Caddyfile.tmpl}
   - type: systemd_unit
     name: caddy.service

@@ -1,5 +1,5 @@
 role: python_app
-version: 2
+version: 3
 description: Python applications from git, each with its own user and virtual environment.
 values:
   # The applications, by name. Each runs as the user NAME in /srv/NAME/src, and can write only to /var/lib/NAME.
@@ -36,7 +36,7 @@ resources:
     resources:
       # Without home and shell, so that an existing account keeps them.
       - {type: user, name: "${each:key}", system: true}
-      - {type: directory, path: "/srv/${each:key}", owner: "${each:key}", group: "${each:key}"}
+      - {type: directory, path: "/srv/${each:key}", mode: keep, owner: "${each:key}", group: "${each:key}"}
       - {type: git, path: "/srv/${each:key}/src", url: "${each:value.url}", ref: "${each:value.ref}", commit: "${each:value.commit}", owner: "${each:key}"}
       - type: command
         id: command:venv-${each:key}
