@@ -15,7 +15,7 @@ var backupClient = []string{"restic", "jq", "openssh-server", "ca-certificates",
 func bootForBackups(t *testing.T, name string, options realhost.Options, installed ...string) *managed {
 	t.Helper()
 	recipe := realhost.Base()
-	recipe.Archive = append([]string{"nginx", "postgresql", "mariadb-server", "sudo"}, backupClient...)
+	recipe.Archive = append([]string{"nginx", "postgresql", "mariadb-server", "sudo", "sqlite3"}, backupClient...)
 	recipe.Installed = installed
 	options.Recipe = &recipe
 	return bootWithEmptyCatalog(t, name, options)
@@ -129,7 +129,7 @@ func (h resticHost) failsAndForgetsNothing() {
 func (h resticHost) waitsForARestore() {
 	h.t.Helper()
 	h.Shell(`rm -r /var/lib/restic-backup "/srv/it's a site"`)
-	h.converge()
+	h.convergeWith(backupTimer, "backup-failed")
 	h.doctorReports("this machine did not make")
 	h.refuses("restic-backup run", "neither backs up nor forgets")
 	h.prints(countSnapshots, "4")

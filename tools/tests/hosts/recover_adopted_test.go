@@ -117,11 +117,14 @@ func (p *recoveryPage) backsUpAdopted(server *managed, addDumps string) {
 	p.addsRestic()
 
 	applyAndBackUp := p.blocks[0]
-	laptop.exits(1, p.try(), "restic-backup.service")
+	laptop.exits(2, p.try(), "no backup has a dump of the database in /var/lib/mysql")
+	server.Shell("! systemctl start restic-backup")
 	laptop.exits(1, laptop.Try("cd /c; gyrum ssh doctor web-1"), "restic-backup.service has failed", addDumps)
 	laptop.prints("ls /srv/restic/web-1/snapshots | wc -l", "1")
 
 	laptop.Shell("cd /c; " + addDumps)
+	laptop.exits(2, laptop.Try("cd /c; gyrum ssh apply --auto-confirm web-1"), "systemctl start restic-backup.service")
+	server.Shell("systemctl start restic-backup")
 	p.blocks = append([]string{applyAndBackUp}, p.blocks...)
 	laptop.lacksWarnings(p.run())
 

@@ -112,7 +112,7 @@ func TestRecoverAComposeProject(t *testing.T) {
 		printf 'StrictHostKeyChecking accept-new\nLogLevel ERROR\nBatchMode yes\n' >/root/.ssh/config`)
 	bootServer := func(docker realhost.Docker) *managed {
 		options := realhost.DockerOptions(t, docker, network, registry)
-		options.Recipe.Archive = append(options.Recipe.Archive, "restic")
+		options.Recipe.Archive = append(options.Recipe.Archive, "restic", "sqlite3")
 		server := bootWithEmptyCatalog(t, "web-1", options)
 		server.Write("/root/.ssh/authorized_keys", key+"\n")
 		server.Shell("systemctl mask -q --now systemd-timedated") // the test host's clock has no time source

@@ -1,5 +1,5 @@
 role: restic
-version: 5
+version: 6
 description: Nightly backups of directories and database dumps with restic.
 values:
   # Where the snapshots go, such as sftp:backup@nas.example.org:/srv/restic, s3:https://s3.example.org/bucket or a directory on a mounted disk.
@@ -9,7 +9,8 @@ values:
   # What to back up, such as [/srv/www]. The dumps of the library's roles for databases are always included.
   paths: []
   # The database servers that you dump yourself, or whose loss you accept, such as [mariadb] or a container's name.
-  # Any other one without dumps fails the backup.
+  # Any other one without dumps fails the backup. So does an SQLite database that cannot be copied,
+  # unless you list its path.
   accept_no_dumps: []
   # What to leave out, such as [/srv/www/*/cache, "*.tmp"]. A pattern that does not begin with / matches at any depth.
   exclude: []
@@ -29,7 +30,7 @@ constraints:
   repository: {kind: line, pattern: '/.+|sftp:[^-].+|rest:https?://[^@]+|(s3|b2|azure|gs|swift|rclone):[^@]+', message: 'Write an absolute path, or begin with sftp:, rest:, s3:, b2:, azure:, gs:, swift: or rclone:. A login belongs in env.'}
   password: {kind: secret}
   paths.*: {kind: absolute_path, pattern: '/+[^/*][^*]*', message: 'Name the directories with data, without wildcards. The root directory would include /proc and /sys.'}
-  accept_no_dumps.*: {pattern: '[A-Za-z0-9][A-Za-z0-9_.-]*(@\S+)?', message: 'Write mariadb, postgresql, or the name that the backup has printed.'}
+  accept_no_dumps.*: {pattern: '[A-Za-z0-9][A-Za-z0-9_.-]*(@\S+)?|/.+', message: 'Write mariadb, postgresql, or the name or path that the backup has printed.'}
   exclude.*: {kind: line, pattern: '[^!\[\]\\]+', message: 'Write a path or a name, in which *, ? and ** are the only wildcards.'}
   env: {keys: {pattern: '[A-Z][A-Z0-9_]*', except: [PATH, RESTIC_REPOSITORY, RESTIC_REPOSITORY_FILE, RESTIC_PASSWORD, RESTIC_PASSWORD_FILE, RESTIC_PASSWORD_COMMAND], message: Write a name in capitals. The repository and its password have their own values.}}
   ssh_key: {kind: secret, optional: true}
@@ -46,13 +47,15 @@ backups:
     exclude: ["${value:exclude...}", "${value:repository}"]
   - {paths: ["/etc/backup-dumps/*.service"], exclude: ["${value:repository}"]}
 resources:
-  - {type: package, names: [ca-certificates, jq, openssh-client, procps]}
+  - {type: package, names: [ca-certificates, jq, openssh-client, procps, sqlite3]}
   - {type: package, name: restic, recommends: false}
   - {type: file, path: /etc/restic/password, parents: true, mode: "0600", content: "${value:password}"}
   - {type: file, when: {ssh_key: {set: true}}, path: /etc/restic/ssh_key, mode: "0600", content: "${secret:key}\n", secrets: {key: "${value:ssh_key}"}}
   - {type: file, when: {ssh_known_hosts: {set: true}}, path: /etc/restic/known_hosts, content: "${value:ssh_known_hosts}\n"}
   - {type: env, path: /etc/restic/env, mode: "0600", vars: "${value:env}"}
   - {type: file, path: /etc/restic/settings, template: settings.tmpl}
+  # A check does not report these databases as missing from the backup.
+  - {type: file, path: /etc/backup-dumps/accepted, parents: true, template: accepted.tmpl}
   - {type: file, path: /usr/local/lib/restic-backup/inventory.sh, parents: true, source: inventory.sh}
   - {type: file, path: /usr/local/lib/restic-backup/restore.sh, parents: true, source: restore.sh}
   - {type: file, path: /usr/local/lib/restic-backup/files.sh, parents: true, source: files.sh}
@@ -62,6 +65,7 @@ resources:
   - {type: file, path: /usr/local/lib/restic-backup/entries.jq, parents: true, source: entries.jq}
   - {type: file, path: /usr/local/lib/restic-backup/owners.sh, parents: true, source: owners.sh}
   - {type: file, path: /usr/local/lib/restic-backup/databases.sh, parents: true, source: databases.sh}
+  - {type: file, path: /usr/local/lib/restic-backup/sqlite.sh, parents: true, source: sqlite.sh}
   - {type: file, path: /usr/local/sbin/restic-backup, source: restic-backup, mode: "0755"}
   # A restore starts this service, which waits until the restore has ended. It also runs at boot, in case of a power cut.
   - type: file

@@ -10,16 +10,16 @@ select_entries() {
 		-f /usr/local/lib/restic-backup/entries.jq "$work/listing" >"$work/entries"
 }
 
-# Without its write-ahead log, an included SQLite database would lack its last transactions.
+# Without its journal, an included SQLite database would lack transactions, or have half of one.
 include_logs() {
 	local log
 	[ ${#includes[@]} != 0 ] || return 0
 	while IFS= read -r log; do
-		if has_entry "${log%-wal}" && ! has_entry "$log"; then
+		if has_entry "${log%-*}" && ! has_entry "$log"; then
 			includes+=("${log//[][*\\]/?}")
 			select_entries
 		fi
-	done < <(jq -r 'select(.type == "file") | .path | select(test("\\A/.*-wal\\z"))' "$work/listing")
+	done < <(jq -r 'select(.type == "file") | .path | select(test("\\A/.*-(wal|journal)\\z"))' "$work/listing")
 }
 
 # Writes the entries that the restore selects to $work/entries. The state of restic-backup belongs to this machine, so it is left out.
