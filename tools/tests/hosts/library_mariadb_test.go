@@ -47,14 +47,17 @@ func (m *managed) restoresMariaDBAsDocumented() {
 	m.t.Helper()
 	stamp := m.Shell("cd " + mariadbDumps + "; ls *.accounts.gz | cut -d. -f1")
 	commands := m.dumpRecipe("Replace a MariaDB database", 0, stamp) + " " + mariadbDumps + "/*.accounts.gz"
-	lastLine := "/usr/local/sbin/" + commands[strings.Index(commands, "mariadb-load"):]
 	m.mariadb("DROP DATABASE shop; DROP USER shop@localhost, shop@'127.0.0.%'")
-	for _, script := range []string{lastLine, commands} { // the second time over the existing database
-		m.Shell(script)
-		m.prints(asShop+"'CALL p'", "😀\t00FF0D0A")
-	}
+	m.Shell(commands)
+	m.exits(1, m.Try(asShop+"'CALL p'"), "Access denied")
+	m.operator(0, "cd /v; gyrum ssh apply --auto-confirm", "1 host converged")
+	m.prints(asShop+"'CALL p'", "😀\t00FF0D0A")
+
+	m.Shell(commands) // over the existing database
+	m.prints(asShop+"'CALL p'", "😀\t00FF0D0A")
+
 	m.Shell("cd " + mariadbDumps + "; head -c -200 " + stamp + ".shop.sql.gz >20200101T000000Z.shop.sql.gz")
-	if cut := m.Try(strings.ReplaceAll(lastLine, stamp, "20200101T000000Z")); cut.Code == 0 {
+	if cut := m.Try(strings.ReplaceAll(commands, stamp, "20200101T000000Z")); cut.Code == 0 {
 		m.t.Errorf("an incomplete dump is restored: %s", cut)
 	}
 	m.prints(asShop+"'CALL p'", "😀\t00FF0D0A")

@@ -84,6 +84,7 @@ func (m *managed) restoresAsDocumented() {
 	commands := m.dumpRecipe("Replace a PostgreSQL database", 0, stamp) + " /var/backups/postgresql-dumps/*.globals.sql"
 	for range 2 { // the second time over the existing database
 		m.Shell(commands)
+		m.exits(0, m.apply().result) // the owner gets its login back
 		m.prints("PGPASSWORD=open-sesame psql -XAtq -h 127.0.0.1 -U shop shop -c 'TABLE t'", "ü")
 	}
 

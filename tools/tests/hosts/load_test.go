@@ -281,12 +281,10 @@ const mariaDBShop = `CREATE SEQUENCE numbers;
 	CREATE DATABASE stats;
 	CREATE VIEW stats.orders AS SELECT n FROM shop.orders`
 
-// loadsTheSavedFile goes back as the manual says.
-func (s dumpedServer) loadsTheSavedFile() {
+// loadsTheSavedFile goes back with the command that a load has printed.
+func (s dumpedServer) loadsTheSavedFile(output string) {
 	s.t.Helper()
-	replace := s.recipe(replaceHeading)
-	load, _, _ := strings.Cut(replace[strings.LastIndex(replace, "\n"):], s.dumps)
-	s.Shell(load + "$(ls /root/*.shop.* | tail -n 1); rm /root/*.shop.*")
+	s.runsAdvice(output)
 	s.hasOrders("shop", "1 2")
 }
 
@@ -319,26 +317,27 @@ func (s dumpedServer) mariaDBStories() {
 	editDump("/^CREATE TABLE .orders/,$d")
 	s.exits(1, s.Try(replace), "not a complete dump")
 	s.hasOrders("shop", "1 2")
-	s.Shell("rm /root/*.shop.*")
 
 	editDump("s/ENGINE=InnoDB/NONSENSE/")
-	s.exits(1, s.Try(replace), "ERROR 1064")
-	s.loadsTheSavedFile()
+	failed := s.Try(replace)
+	s.exits(1, failed, "ERROR 1064")
+	s.loadsTheSavedFile(failed.Stdout)
 
 	editDump("/^CREATE TABLE .orders/i DO SLEEP(3600);")
 	s.begin("load", replace)
 	s.await(s.sql("", "SHOW PROCESSLIST") + " | grep 'DO SLEEP'")
 	s.Shell("systemctl stop load")
 	s.makeRoomAndRestart()
-	s.loadsTheSavedFile()
+	s.loadsTheSavedFile(s.Shell("cat /root/load.out"))
 
 	editDump("/^EXECUTE IMMEDIATE /d") // as the dumps of earlier releases are
 	s.fillDisk()
-	s.exits(1, s.Try(replace), "ERROR") // a table is full, or the server crashes
+	failed = s.Try(replace)
+	s.exits(1, failed, "ERROR") // a table is full, or the server crashes
 	s.makeRoomAndRestart()
-	s.loadsTheSavedFile()
+	s.loadsTheSavedFile(failed.Stdout)
 
-	s.Shell(replace + "\nrm /root/*.shop.*")
+	s.Shell(replace)
 	s.hasOrders("shop", "1")
 	s.refusesARenamedDump()
 	s.loadsALongRow()
@@ -352,7 +351,7 @@ func (s dumpedServer) loadsALongRow() {
 	s.Shell("systemctl start " + s.service)
 	s.Shell(s.sql("shop", "DELETE FROM blobs; DELETE FROM orders"))
 
-	s.Shell(s.recipe(replaceHeading) + "\nrm /root/*.shop.*")
+	s.Shell(s.recipe(replaceHeading))
 	s.prints(s.sql("shop", "SELECT LENGTH(b) FROM blobs"), "9000000")
 	s.hasOrders("shop", "1 2")
 	s.prints(limit, before)

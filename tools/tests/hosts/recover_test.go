@@ -162,10 +162,7 @@ accepted_differences: {"data:/srv/repo": the packages of the test host, "data:/o
 		laptop.prints("ssh ops@web-1 sudo whoami", "root")
 	}
 	laptop.exits(1, laptop.Try("cd /c; gyrum ssh doctor web-1"), "has yet to load the databases of postgresql")
-	output := page.run()
-	if !strings.Contains(output, "Some files have an ACL") {
-		t.Errorf("the restore does not mention the ACL: %s", output)
-	}
+	page.run()
 	page.run()
 	if len(page.blocks) > 0 {
 		t.Errorf("these blocks were not run: %q", page.blocks)
@@ -174,6 +171,7 @@ accepted_differences: {"data:/srv/repo": the packages of the test host, "data:/o
 	laptop.prints("curl -sS http://www.example.org/", "old content")
 	laptop.prints("ssh ops@web-1 'echo new >>notes; cat notes; grep -c revoked .ssh/authorized_keys || true'", "old\nnew\n0")
 	server.hasItsOldData()
+	server.prints("getfacl -cp /var/lib/app/uploads/shared | grep '^user:[^:]'", "user:ops:r--")
 	server.exits(1, server.Try("/usr/local/sbin/restic-backup restore"), `"wiki" (mariadb)`, `"legacy" (postgresql)`, "--replace-databases")
 }
 

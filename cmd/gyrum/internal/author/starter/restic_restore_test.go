@@ -185,11 +185,12 @@ func TestOwnersFollowTheirNames(t *testing.T) {
 		{kind: "dir", path: "data", user: 1000},
 		{kind: "file", path: "data/ann", user: 1001, group: 50, mode: fs.ModeSetuid | 0o700},
 		{kind: "file", path: `data/caf\ufffd`, user: 1000},
-		{kind: "file", path: "data/gone", user: 1002},
+		{kind: "file", path: "data/free", user: 1003},
+		{kind: "file", path: "data/gone", user: 1002, mode: fs.ModeSetuid | 0o700},
 		{kind: "file", path: "data/root"},
 		{kind: "file", path: "data/volume/x", user: 1000},
 	}
-	for _, name := range []string{"ann", "caf\xe9", "gone", "root", "volume/x"} {
+	for _, name := range []string{"ann", "caf\xe9", "free", "gone", "root", "volume/x"} {
 		h.put("data/"+name, "")
 	}
 	h.hasSnapshot("user 0 root\nuser 1000 ops\nuser 1001 ann\nuser 1002 gone\ngroup 0 root\ngroup 50 staff\nmounted $DIR/data/volume", entries...)
@@ -197,10 +198,19 @@ func TestOwnersFollowTheirNames(t *testing.T) {
 	for range 2 {
 		h.put("calls", "")
 		output := h.succeeds("restore")
-		h.wantCalls("chown", "chown -h -- 1000:51 $DIR/data/ann\nchown -h -- 1001:0 $DIR/data $DIR/data/caf\xe9\n")
-		if !strings.Contains(output, "user 1002 (gone) has no account here") || !strings.Contains(output, "the number of image") || !strings.Contains(output, "/data/volume keeps the numbers") {
-			t.Errorf("the output lacks what keeps its numbers: %s", output)
+		h.wantCalls("chown", "chown -h -- 0:0 $DIR/data/gone\nchown -h -- 1000:51 $DIR/data/ann\n"+
+			"chown -h -- 1001:0 $DIR/data $DIR/data/caf\xe9\n")
+		for _, want := range []string{
+			"user 1002 (gone) has no account here", "go to root, because that is now the number of image",
+			"/data/free', keep that number", "/data/volume keeps the numbers",
+		} {
+			if !strings.Contains(output, want) {
+				t.Errorf("the output lacks %q: %s", want, output)
+			}
 		}
+	}
+	if info, err := os.Stat(filepath.Join(h.dir, "data/gone")); err != nil || info.Mode()&fs.ModeSetuid != 0 {
+		t.Errorf("a program of a missing account runs as root: %v, %v", info, err)
 	}
 	info, err := os.Stat(filepath.Join(h.dir, "data/ann"))
 	if err != nil || info.Mode()&fs.ModeSetuid == 0 {

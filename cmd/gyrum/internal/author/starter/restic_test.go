@@ -31,6 +31,8 @@ func newBackupHost(t *testing.T, snapshots string) backupHost {
 	for _, program := range strings.Fields("restic systemctl sync getent chown pidof docker findmnt pg_lsclusters") {
 		h.put(program, standIn)
 	}
+	h.put("getfacl", standIn)
+	h.put("setfacl", "#!/bin/sh\ncat >/dev/null")
 	h.put("env", "")
 	h.put("password", "open-sesame")
 	h.put("settings", "host=web repository=s3:bucket paths=() exclude=() keep=(--keep-last=1) ssh_options=() read_back_percent=50\n")

@@ -1,5 +1,5 @@
 role: container_dumps
-version: 3
+version: 4
 description: Dumps of PostgreSQL and MariaDB in containers for the role restic, and their loading in a restore.
 values:
   # The containers, by the names that docker ps prints.

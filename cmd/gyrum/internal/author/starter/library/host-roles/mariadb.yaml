@@ -1,5 +1,5 @@
 role: mariadb
-version: 8
+version: 9
 description: The distribution's MariaDB, with users, databases and nightly dumps.
 values:
   # The users, by name. A password is a reference, such as {secret_ref: "age:secrets/db.age"}.

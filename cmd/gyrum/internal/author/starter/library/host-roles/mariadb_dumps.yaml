@@ -1,5 +1,5 @@
 role: mariadb_dumps
-version: 4
+version: 5
 description: Dumps of an adopted MariaDB for the role restic, and their loading in a restore.
 values:
   # Where the dumps go. Each backup of the role restic makes new ones. Only root may be able to write to the directory.

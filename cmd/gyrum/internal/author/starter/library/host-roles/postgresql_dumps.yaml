@@ -1,5 +1,5 @@
 role: postgresql_dumps
-version: 3
+version: 4
 description: Dumps of an adopted PostgreSQL for the role restic, and their loading in a restore.
 values:
   # Where the dumps go. Each backup of the role restic makes new ones.

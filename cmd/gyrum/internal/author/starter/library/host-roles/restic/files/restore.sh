@@ -130,7 +130,9 @@ begin_whole_restore() {
 }
 
 write_files_with_owners() {
+	map_owners
 	protect_logins
+	drop_present_numbers
 	restore_files
 	translate_owners >"$work/owners"
 	cat "$work/owners"

@@ -24,28 +24,85 @@ find_writers() {
 		grep -zFf <(printf '%s/\n' "${!process_of[@]}"))
 }
 
-# Sets directory_at, which has the directories in which the restore writes a file, by their inodes.
+# Usage: find_directories LIST
+# Sets directory_at, which has the directories of the files in a list of entries, by their inodes.
 find_directories() {
 	local inode path
 	declare -gA directory_at=()
 	while IFS=/ read -r -d '' inode path; do
 		directory_at[$inode]=/$path
-	done < <(sed -zn '/^file/p' "$work/changed" | paths_of |
+	done < <(sed -zn '/^file/p' "$1" | paths_of |
 		grep -zvxFf <(printf '%s\n' "${!skipped[@]}" "${!kept_keys[@]}") | sed -z 's,[^/]*$,,' | sort -zu |
 		below_target | xargs -0 -r stat --printf '%d:%i%n\0' -- 2>/dev/null)
 }
 
-# Names the services and containers that work in one of those directories. Redis, for one, keeps no
-# file open, and overwrites the restored one when it stops.
-name_working_directories() {
-	local inode process owner
-	find_directories
+# Usage: services_in LIST
+# Prints PROCESS/DIRECTORY and a NUL for each process of a service or container that works in the
+# directory of one of these files. Redis, for one, keeps no file open, and overwrites the restored
+# one when it stops. It does so even if that file has not changed since the snapshot.
+services_in() {
+	local inode process
+	find_directories "$1"
 	while IFS=/ read -r inode _ process _; do
 		[ "${directory_at[$inode]-/}" != / ] || continue
 		! cmp -s "/proc/$process/cgroup" /proc/self/cgroup || continue
+		owner_of "$process" >/dev/null || continue
+		printf '%s\0' "$process${directory_at[$inode]%/}"
+	done < <(stat --cached=always -L -c %d:%i%n /proc/[0-9]*/cwd 2>/dev/null)
+}
+
+# Succeeds if the restore has a directory with all that the snapshot has below it.
+is_wholly_selected() {
+	local directory=${1#"$target"} selected listed
+	! $is_whole || return 0
+	grep -qzxF -- "$directory" < <(sed -zn '/^dir/p' "$work/entries" | paths_of) || return 1
+
+	selected=$(paths_of <"$work/entries" | grep -zcF -- "$directory/")
+	listed=$(jq -j '(.path // "") + "\u0000"' "$work/listing" | grep -zcF -- "$directory/")
+	((selected >= listed))
+}
+
+# Succeeds unless a process is unable to create a file in its working directory, as in one with only
+# its code. It takes the process's view of the mounts, and its accounts.
+may_write_there() {
+	local user group groups status=0
+	[ -w "/proc/$1/cwd" ] || return 1
+	read -r user group groups < <(awk '/^[UG]id:/ { printf "%s ", $5 } /^Groups:/ { $1 = ""; print }' "/proc/$1/status") ||
+		return 1
+
+	groups="$group $groups"
+	groups=${groups% }
+	env --chdir="/proc/$1/cwd" setpriv --reuid="$user" --regid="$group" --groups="${groups// /,}" \
+		sh -c 'test -w . || exit 3' 2>/dev/null || status=$?
+	[ $status != 3 ]
+}
+
+# Prints those of services_in that stop a restore. Single files of a running application do not.
+endangered_services() {
+	local process directory
+	local -A is_whole_directory=()
+	! $is_whole || services_in "$work/changed"
+
+	while IFS=/ read -r -d '' process directory; do
+		directory=/$directory
+		if [ -z "${is_whole_directory[$directory]-}" ]; then
+			is_whole_directory[$directory]=false
+			! is_wholly_selected "$directory" || is_whole_directory[$directory]=true
+		fi
+
+		if ${is_whole_directory[$directory]} && may_write_there "$process"; then
+			printf '%s\0' "$process$directory"
+		fi
+	done < <(services_in "$work/entries")
+}
+
+# Prints a sentence for each service in the output of services_in.
+name_services() {
+	local process directory owner
+	while IFS=/ read -r -d '' process directory; do
 		owner=$(owner_of "$process") || continue
-		echo "The restore changes a file in ${directory_at[$inode]%/}, the working directory of $owner."
-	done < <(stat --cached=always -L -c %d:%i%n /proc/[0-9]*/cwd 2>/dev/null) | sort -u
+		echo "The restore has a file in /$directory, the working directory of $owner."
+	done | sort -u
 }
 
 # Sets neighbours, which has a process ID for each file other than a log that is open for writing in
@@ -55,7 +112,7 @@ find_neighbours() {
 	local inode process path name directory
 	local -A inode_of=()
 	declare -gA neighbours=()
-	find_directories
+	find_directories "$work/changed"
 
 	while IFS=/ read -r -d '' _ _ process _ path; do
 		path=/$path
@@ -88,7 +145,8 @@ warn_of_neighbours() {
 		echo "Warning: ${file_of[$process]} is open for writing beside restored files. If they belong together," \
 			"new data is being lost: stop $(describe_process "$process"), and restore them again." >&2
 	done
-	name_working_directories | sed 's/.*/Warning: & If that program writes the file, stop it and restore again./' >&2
+	services_in "$work/entries" | name_services |
+		sed 's/.*/Warning: & If that program writes the file, stop it and restore again./' >&2
 }
 
 program_of() { cat "/proc/$1/comm" 2>/dev/null || true; }
@@ -164,11 +222,11 @@ need_no_writers() {
 	for process in "${!file_of[@]}"; do
 		echo "${file_of[$process]} is open for writing. Stop $(describe_process "$process")."
 	done >"$work/writers"
-	! $is_whole || name_working_directories | sed 's/$/ Stop it./' >>"$work/writers"
+	endangered_services | name_services | sed 's/$/ Stop it./' >>"$work/writers"
 	[ -s "$work/writers" ] || return 0
 
 	sort -u "$work/writers" >&2
 	[ -z "$saved" ] || discard_snapshot "$saved"
 	fail 'Nothing was restored, because running programs would lose data. Stop them and repeat the command,' \
-		"or restore only other files, with --include PATH or --exclude 'FILE*' or both."
+		"or restore only files that they do not write, with --include PATH or --exclude 'FILE*' or both."
 }
