@@ -47,7 +47,7 @@ backups:
     exclude: ["${value:exclude...}", "${value:repository}"]
   - {paths: ["/etc/backup-dumps/*.service"], exclude: ["${value:repository}"]}
 resources:
-  - {type: package, names: [ca-certificates, jq, openssh-client, procps, sqlite3]}
+  - {type: package, names: [acl, ca-certificates, jq, openssh-client, procps, sqlite3]}
   - {type: package, name: restic, recommends: false}
   - {type: file, path: /etc/restic/password, parents: true, mode: "0600", content: "${value:password}"}
   - {type: file, when: {ssh_key: {set: true}}, path: /etc/restic/ssh_key, mode: "0600", content: "${secret:key}\n", secrets: {key: "${value:ssh_key}"}}

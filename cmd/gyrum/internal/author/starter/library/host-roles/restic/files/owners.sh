@@ -196,7 +196,8 @@ translate_owners() {
 	done | sort
 	for account in "${!first_path[@]}"; do
 		fate='keep that number'
-		[ -z "${is_orphan[$account]-}" ] || fate="go to root, because that is now the number of ${present_name[$account]}"
+		[ -z "${is_orphan[$account]-}" ] ||
+			fate="go to root, because that is now the number of ${present_name[$account]}"
 		echo "The $account (${old_name[$account]-without a name}) has no account here, so its files, such as" \
 			"${first_path[$account]@Q}, $fate."
 	done | sort

@@ -67,8 +67,8 @@ is_wholly_selected() {
 may_write_there() {
 	local user group groups status=0
 	[ -w "/proc/$1/cwd" ] || return 1
-	read -r user group groups < <(awk '/^[UG]id:/ { printf "%s ", $5 } /^Groups:/ { $1 = ""; print }' "/proc/$1/status") ||
-		return 1
+	read -r user group groups < <(awk '/^[UG]id:/ { printf "%s ", $5 } /^Groups:/ { $1 = ""; print }' \
+		"/proc/$1/status") || return 1
 
 	groups="$group $groups"
 	groups=${groups% }
