@@ -40,7 +40,7 @@ confirm the plan as for apply. It respects holds and declared versions. It remov
 unused old kernels, which the plan lists, and never the running or the newest one.
 
 After the upgrade it restores managed resources that the packages changed, restarts managed
-services that still map replaced libraries, and checks their health. It lists other processes
+services that still run the old code, and checks their health. It lists other processes
 that need a restart. Drift from before the patch is left to apply.
 
 ` + imagesHelp + `

@@ -50,7 +50,7 @@ type Patch struct {
 	Drifted []string `json:"drifted,omitempty"`
 	// Failing has the ids of unhealthy services, of those that an unfinished patch left down, and of half-installed declared packages.
 	Failing []string `json:"failing,omitempty"`
-	// Unmanaged lists the units and processes that map replaced files and that the patch does not restart.
+	// Unmanaged lists the units and processes that may run old code and that the patch does not restart.
 	Unmanaged []string `json:"unmanaged,omitempty"`
 	// Unhealthy describes the health probes that failed after the patch.
 	Unhealthy []string `json:"unhealthy,omitempty"`

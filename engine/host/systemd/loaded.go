@@ -143,6 +143,13 @@ func oldestWorker(service, name string, mainPID uint32) (began int64) {
 	return began
 }
 
+// ProcessStart returns when the process with a directory in /proc began, by the present clock.
+func ProcessStart(dir string) (began time.Time, ok bool) {
+	booted, isKnown := bootTime()
+	_, started, isRunning := processOrigin(dir)
+	return booted.Add(started), isKnown && isRunning
+}
+
 // tick is USER_HZ, in which the start times of processes are counted.
 const tick = 10 * time.Millisecond
 

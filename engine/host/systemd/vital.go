@@ -47,7 +47,8 @@ var vitalPrograms = strings.Fields(`
 	nftables firewalld ufw shorewall networking NetworkManager dhcpcd wpa_supplicant openvpn wg tailscaled
 	strongswan ipsec charon bird frr keepalived dbus`)
 
-func isVitalName(name string) bool {
+// IsVitalName reports whether a unit or a process has the name of one of those programs.
+func IsVitalName(name string) bool {
 	end := strings.IndexAny(name+".", "-@.\n")
 	return slices.Contains(vitalPrograms, name[:end])
 }
@@ -63,14 +64,14 @@ func (u *Units) SeemsVital(ctx context.Context, unit string) bool {
 	makesNetwork := slices.ContainsFunc(p.before, func(later string) bool {
 		return slices.Contains([]string{"network-pre.target", "network.target", "network-online.target"}, later)
 	})
-	if runsWorkloads || makesNetwork || isVitalName(p.ID) {
+	if runsWorkloads || makesNetwork || IsVitalName(p.ID) {
 		return true
 	}
 
 	locking := lockingProcesses()
 	return slices.ContainsFunc(processesOf(p), func(pid string) bool {
 		name, _ := os.ReadFile("/proc/" + pid + "/comm") // the process may have ended
-		return isVitalName(string(name)) || slices.Contains(locking, pid)
+		return IsVitalName(string(name)) || slices.Contains(locking, pid)
 	})
 }
 

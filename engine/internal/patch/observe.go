@@ -152,11 +152,11 @@ func (p *Patch) decidePackage(ctx context.Context, u drift.Update) *drift.Decisi
 // restartParams mark the restarts that the patch decides on, and not a plugin.
 const restartParams = `{"patch":true,"restart":true}`
 
-// addRestarts restarts the services that map replaced files or that the upgrade has stopped. Any action of the plugin but a reload
-// goes first, and the next pass decides again.
+// addRestarts restarts the services that run old code or that the upgrade has stopped. Any action
+// of the plugin but a reload goes first, and the next pass decides again.
 func (p *Patch) addRestarts(ctx context.Context, in []drift.DiffInput, decisions []*drift.Decision) error {
 	services, err := readServices(ctx, p.services)
-	users := p.users()
+	users, failure := p.users()
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for i, d := range decisions {
@@ -167,8 +167,13 @@ func (p *Patch) addRestarts(ctx context.Context, in []drift.DiffInput, decisions
 		}
 		var code, text string
 		// A restarted service that again maps a deleted file which no package had deletes that file itself.
-		at := slices.IndexFunc(users, func(u user) bool { return s.restarts(u) && (u.packaged || !p.restarted[in[i].Resource.ID]) })
+		isRestarted := p.restarted[in[i].Resource.ID]
+		at := slices.IndexFunc(users, func(u user) bool { return s.renews(u) && (u.packaged || !isRestarted) })
 		switch {
+		case at >= 0 && users[at].library != "" && users[at].replaced:
+			code, text = "stale", "may run the old code of package "+users[at].library
+		case at >= 0 && users[at].library != "":
+			code, text = "input-changes", "may have loaded code of package "+users[at].library
 		case at >= 0 && users[at].replaced:
 			code, text = "stale", "maps the replaced file "+users[at].file
 		case at >= 0:
@@ -179,9 +184,9 @@ func (p *Patch) addRestarts(ctx context.Context, in []drift.DiffInput, decisions
 			continue
 		}
 		decisions[i] = decision(drift.Start, []byte(restartParams), code, text, drift.Change{What: "restart"})
-		if p.restarted[in[i].Resource.ID] {
+		if isRestarted {
 			decisions[i].Blocked = "a restart did not help: it " + text
 		}
 	}
-	return err
+	return cmp.Or(err, failure)
 }

@@ -3,6 +3,7 @@
 package patch
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -286,13 +287,14 @@ func (p *Patch) Summary(ctx context.Context, check *drift.Report) (*drift.Patch,
 		}
 	}
 	services, err := readServices(ctx, p.services)
+	users, failure := p.users()
 	managed := slices.Collect(maps.Values(services))
-	for _, u := range p.users() {
-		if !slices.ContainsFunc(managed, func(s service) bool { return s.restarts(u) }) {
+	for _, u := range users {
+		if !slices.ContainsFunc(managed, func(s service) bool { return s.renews(u) }) {
 			s.Unmanaged = append(s.Unmanaged, u.String())
 		}
 	}
 	slices.Sort(s.Unmanaged)
 	s.Unmanaged = slices.Compact(s.Unmanaged)
-	return s, err
+	return s, cmp.Or(err, failure)
 }

@@ -17,11 +17,15 @@ import (
 	"gyrum.ai/internal/tool"
 )
 
-// user is a process that maps a file which was replaced, or which the upgrade will replace.
+// user is a process with code that was replaced, or that the upgrade will replace.
 type user struct {
 	pid, cgroup, file string
 	// packaged is set if the file is known to belong to a package of this patch.
 	replaced, packaged bool
+	// library, in place of file, is a package with interpreted code that the process may have read.
+	library string
+	// isSpared is set if that does not justify the restart of its service.
+	isSpared bool
 }
 
 // String names the service of the process, or else the process.
@@ -40,12 +44,19 @@ func contents(file string) string {
 	return strings.TrimSpace(string(raw))
 }
 
-func (p *Patch) users() (found []user) {
+// users returns the processes that run old code, or will after the upgrade.
+func (p *Patch) users() ([]user, error) {
+	scripts, err := p.scriptUsers()
+	return append(p.fileUsers(), scripts...), err
+}
+
+// fileUsers returns those that have such a file mapped or open.
+func (p *Patch) fileUsers() (found []user) {
 	dirs, _ := filepath.Glob("/proc/[0-9]*")
 	upgrading := p.upgrading()
 	for _, dir := range dirs {
 		u := user{pid: path.Base(dir)}
-		current, deleted := parseMaps(contents(dir + "/maps"))
+		current, deleted := codeOf(dir)
 		if i := slices.IndexFunc(deleted, p.ofUpgrade); i >= 0 {
 			u.file, u.replaced, u.packaged = deleted[i], true, true
 		} else if i := slices.IndexFunc(deleted, func(f string) bool { return wasReplaced(dir+"/root", f) }); i >= 0 {
@@ -69,7 +80,7 @@ func (p *Patch) ofUpgrade(file string) bool {
 // noteMapped adds a file to the baseline for each process that the upgrade affects. Afterwards, dpkg no longer knows a file that the
 // new version lacks.
 func (p *Patch) noteMapped() {
-	for _, u := range p.users() {
+	for _, u := range p.fileUsers() {
 		if u.packaged && !slices.Contains(p.before.Mapped, u.file) {
 			p.before.Mapped = append(p.before.Mapped, u.file)
 		}
@@ -95,6 +106,31 @@ func sameFile(a, b string) bool {
 
 // packaged are the top directories in which packages have code. Elsewhere, programs delete what they map themselves.
 var packaged = []string{"usr", "bin", "sbin", "lib", "lib32", "lib64", "opt", "srv"}
+
+// codeOf returns the programs and libraries of the process with a directory in /proc. Java does
+// not map its archives as code, but keeps them open.
+func codeOf(dir string) (current, deleted []string) {
+	current, deleted = parseMaps(contents(dir + "/maps"))
+	isJava := func(file string) bool { return path.Base(file) == "libjvm.so" }
+	if !slices.ContainsFunc(current, isJava) {
+		return current, deleted
+	}
+
+	links, _ := filepath.Glob(dir + "/fd/*") // the pattern is valid
+	for _, link := range links {
+		target, _ := os.Readlink(link) // the file may have been closed
+		file, isGone := strings.CutSuffix(target, " (deleted)")
+		top, _, _ := strings.Cut(strings.TrimPrefix(file, "/"), "/")
+		switch {
+		case path.Ext(file) != ".jar" || !slices.Contains(packaged, top):
+		case isGone:
+			deleted = append(deleted, file)
+		default:
+			current = append(current, file)
+		}
+	}
+	return current, deleted
+}
 
 // parseMaps returns the programs and libraries in /proc/PID/maps.
 func parseMaps(maps string) (current, deleted []string) {
@@ -171,6 +207,9 @@ func (s service) restarts(u user) bool {
 	}
 	return s["ControlGroup"] != "" && strings.HasPrefix(u.cgroup+"/", s["ControlGroup"]+"/")
 }
+
+// renews reports whether a patch restarts the service for the sake of a process.
+func (s service) renews(u user) bool { return !u.isSpared && s.restarts(u) }
 
 // down reports whether the service has stopped, other than to wait for its socket or timer.
 func (s service) down() bool {
