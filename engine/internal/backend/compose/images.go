@@ -15,6 +15,7 @@ type localImage struct {
 	// RepoDigests has its names with a digest. In the classic store, one that was never in a
 	// registry has none. In the containerd store, one without a name has none.
 	RepoDigests []string
+	RepoTags    []string
 	// Config has the paths of its VOLUME instructions. Compose 1 looks for them in ContainerConfig,
 	// which only the legacy builder fills.
 	Config, ContainerConfig struct{ Volumes map[string]any }

@@ -24,6 +24,8 @@ type Search struct {
 	notes []string
 	// newest has the results of the pulls by the names of the images.
 	newest map[string]drift.ImageVersion
+	// offered has the results of the pulls of names with a digest.
+	offered map[string]bool
 }
 
 // Run looks at some projects that are declared up. notes name the services that no patch can update.
@@ -32,6 +34,7 @@ func (s *Search) Run(ctx context.Context, w Writer, projects []*drift.Resource) 
 	s.found.HeldBack = map[string]string{}
 	s.found.Down = map[string]string{}
 	s.newest = map[string]drift.ImageVersion{}
+	s.offered = map[string]bool{}
 	for _, res := range projects {
 		err := s.addProject(ctx, w, res)
 		if err != nil {
@@ -123,7 +126,10 @@ func (s *Search) addService(ctx context.Context, c *change, service string) erro
 		return nil
 	}
 
-	u.HeldBack, err = c.obstacleToUpdate(ctx, service)
+	u.HeldBack, err = s.obstacleOfOrigin(ctx, c, service, running, u.To.ID)
+	if err == nil && u.HeldBack == "" {
+		u.HeldBack, err = c.obstacleToUpdate(ctx, service)
+	}
 	s.found.Updates = append(s.found.Updates, u)
 	if err != nil || u.HeldBack != "" {
 		return err
@@ -173,22 +179,43 @@ func (s *Search) newestOf(ctx context.Context, c *change, defined resolvedServic
 	}
 	if len(tagged.RepoDigests)+len(running.RepoDigests) == 0 {
 		s.notes = append(s.notes, defined.Image+" is left alone, because it does not come from a registry")
-	} else {
-		newest, err = c.peek(ctx, defined, tagged, running)
+		s.newest[defined.Image] = newest
+		return newest, nil
 	}
+
+	back, err := s.imageForTag(ctx, c, defined, tagged, running)
+	if err != nil {
+		return newest, err
+	}
+	newest, err = c.peek(ctx, defined, tagged, back)
 	if err == nil {
 		s.newest[defined.Image] = newest
 	}
 	return newest, err
 }
 
-// peek pulls a tag, and points it back at the image that a service runs. If another container runs the one that it had, it keeps that.
-func (c *change) peek(ctx context.Context, defined resolvedService, tagged, running localImage) (drift.ImageVersion, error) {
-	back := running.ID
-	if slices.ContainsFunc(c.all, func(k docker.Container) bool { return k.Image == defined.Image && k.ImageID == tagged.ID }) {
-		back = tagged.ID
+// imageForTag returns the id at which a search leaves a service's tag: that of the running image,
+// unless another container runs the tagged one, or that one may exist nowhere else.
+func (s *Search) imageForTag(ctx context.Context, c *change, defined resolvedService,
+	tagged, running localImage) (string, error) {
+	if tagged.ID == "" {
+		return running.ID, nil
+	}
+	runsTagged := func(k docker.Container) bool { return k.Image == defined.Image && k.ImageID == tagged.ID }
+	if slices.ContainsFunc(c.all, runsTagged) {
+		return tagged.ID, nil
 	}
 
+	isPulled, err := s.isFromRegistry(ctx, c, defined, tagged)
+	if isPulled {
+		return running.ID, err
+	}
+	return tagged.ID, err
+}
+
+// peek pulls a tag, and points it back at the image with an id.
+func (c *change) peek(ctx context.Context, defined resolvedService, tagged localImage,
+	back string) (drift.ImageVersion, error) {
 	// In the containerd store of Docker 26, a pull deletes the image that loses its last name.
 	keeper := repositoryOf(defined.Image) + ":gyrum-kept"
 	needsKeeper := back == tagged.ID && tagged.isInContainerdStore()

@@ -30,6 +30,11 @@ type programs struct {
 	tags, registry map[string]string
 	// isLocal is set if no image comes from a registry.
 	isLocal bool
+	// isContainerd selects the store in which every image has a digest, also the one with the id
+	// id-built, which was built on the host.
+	isContainerd bool
+	// pullsLeft, unless 0, is the number of the pull from which on the registry cannot be reached.
+	pullsLeft int
 	// volumes has the path of the VOLUME instruction of each image that has one, by its id.
 	volumes map[string]string
 	// variables are those of every container besides A.
@@ -71,6 +76,10 @@ func (p *programs) answer(args []string, last string) (stdout, failure string) {
 		variables, _ := json.Marshal(append([]string{"A=1"}, p.variables...))
 		return fmt.Sprintf(`[{"Config":{"Env":%s}},{"Config":{"Env":["A=1"]}}]`, variables), ""
 	case "pull":
+		if p.pullsLeft == 1 {
+			return "", "connection refused"
+		}
+		p.pullsLeft = max(0, p.pullsLeft-1)
 		if p.registry[last] == "" {
 			return "", "denied: " + dockertest.Secret
 		}
@@ -90,11 +99,13 @@ func (p *programs) inspectImage(name string) (stdout, failure string) {
 	switch {
 	case id == "":
 		return "", "Error: No such image: " + name
-	case p.isLocal:
+	case p.isContainerd:
+		return fmt.Sprintf(`{"ID":%q,"RepoDigests":["db@%[1]s"]}`, id), ""
+	case p.isLocal, id == "id-built":
 		return fmt.Sprintf(`{"ID":%q}`, id), ""
 	}
-	const image = `{"ID":%q,"RepoDigests":["image@sha256:%s"],"Config":{"Volumes":{%q:{}}}}`
-	return fmt.Sprintf(image, id, id, p.volumes[id]), ""
+	const image = `{"ID":%q,"RepoDigests":["db@sha256:%[1]s"],"Config":{"Volumes":{%q:{}}}}`
+	return fmt.Sprintf(image, id, p.volumes[id]), ""
 }
 
 // redefine changes the Compose file, and with it what Compose resolves it to.

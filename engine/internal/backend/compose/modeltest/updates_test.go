@@ -43,6 +43,48 @@ func TestWhichImagesAPatchFinds(t *testing.T) {
 	}
 }
 
+func TestAPatchKeepsALocalBuild(t *testing.T) {
+	const held, unknown = "the registry does not offer the image id-built", "connection refused"
+	for name, c := range map[string]struct {
+		isContainerd    bool
+		running, tagged string
+		pullsLeft       int
+		digests         map[string]string
+		want            string
+	}{
+		"a pulled image":        {isContainerd: true, running: "id-db", tagged: "id-db", want: "id-db id-new  $"},
+		"a build":               {isContainerd: true, running: "id-built", tagged: "id-built", want: held},
+		"a deleted image":       {isContainerd: true, running: "id-old", tagged: "id-old", want: "image id-old"},
+		"an undeployed build":   {isContainerd: true, running: "id-db", tagged: "id-built", want: held},
+		"an outage":             {isContainerd: true, running: "id-db", tagged: "id-db", pullsLeft: 2, want: unknown},
+		"classic, deleted":      {running: "id-old", tagged: "id-old", want: "id-old id-new  $"},
+		"classic, undeployed":   {running: "id-db", tagged: "id-built", want: held},
+		"classic, after a pull": {running: "id-built", tagged: "id-new", want: held},
+		"a planned digest": {isContainerd: true, running: "id-built", tagged: "id-built",
+			digests: map[string]string{"db": "db@id-new"}, want: held},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newShop(t)
+			s.registry = map[string]string{"web:1": "id-web", "db": "id-new", "db@id-db": "id-db", "job": "id-job"}
+			s.db.ImageID = c.running
+			s.tags["db"] = c.tagged
+			s.accept()
+			s.isContainerd = c.isContainerd
+			s.pullsLeft = c.pullsLeft
+
+			_, w := s.open()
+			search := host.ImageSearch{Digests: c.digests}
+			got := described(w.FindImageUpdates(t.Context(), []string{shopID}, search)) + "$"
+			if !strings.Contains(got, c.want) {
+				t.Errorf("got %q, want %q", got, c.want)
+			}
+			if s.tags["db"] != c.tagged && s.tags["db"] != "id-built" {
+				t.Errorf("the tag points at %s", s.tags["db"])
+			}
+		})
+	}
+}
+
 func described(found *drift.Images, notes []string, err error) string {
 	if err != nil {
 		return err.Error()
