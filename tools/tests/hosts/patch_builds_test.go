@@ -69,3 +69,33 @@ func TestAPatchKeepsALocalBuild(t *testing.T) {
 	m.inCatalog(0, patch)
 	m.answers("curl -sS 127.0.0.1:8080/fix 127.0.0.1:8081 | xargs", "fix prepared3")
 }
+
+func TestAnUndoReturnsToTheEarlierBuild(t *testing.T) {
+	t.Parallel()
+	const apply, undo = "apply --auto-confirm", "undo last --auto-confirm"
+	const pages = "curl -sS 127.0.0.1:8080 127.0.0.1:8080/page | xargs"
+	registry := realhost.NewRegistry(t)
+	registry.Push("base:latest", realhost.Image{Script: realhost.Serving("base1")})
+	m := bootForImages(t, "web-1", realhost.NewNetwork(t), registry)
+	m.put("hosts/web-1.yaml", "name: web-1\nroles: [apps]\n")
+	m.put("host-roles/apps.yaml", projectsRole("site", "build: .")+`
+  - {type: file, path: /opt/site/Dockerfile, content: "FROM 127.0.0.1:5000/base\nCOPY page /page\n"}
+  - {type: file, path: /opt/site/page, content: first}
+`)
+	m.inCatalog(0, apply)
+
+	registry.Push("base:latest", realhost.Image{Script: realhost.Serving("base2")})
+	m.Shell("docker pull -q 127.0.0.1:5000/base") // only some builders ask the registry by themselves
+	m.replace("host-roles/apps.yaml", "first", "second")
+	m.inCatalog(0, apply)
+	m.answers(pages, "base2 second")
+
+	m.inCatalog(0, undo)
+	m.answers(pages, "base1 first")
+
+	// Without the image, only a build can restore the files.
+	m.inCatalog(0, apply)
+	m.Shell("docker image prune --all --force")
+	m.inCatalog(0, undo)
+	m.answers(pages, "base2 first")
+}

@@ -53,6 +53,8 @@ type serviceRecord struct {
 	ImageID string `json:"image_id,omitempty"`
 	// Earlier has the images that it had under other names, newest first.
 	Earlier []namedImage `json:"earlier_images,omitempty"`
+	// Builds has the last images that Compose has built for it, newest first.
+	Builds []builtImage `json:"builds,omitempty"`
 	// Anonymous has the targets of the anonymous volumes in its files. The others are those of its image.
 	Anonymous []string `json:"anonymous,omitempty"`
 }
@@ -94,6 +96,7 @@ func (p *project) newRecord(inputs map[string]Version) (record, error) {
 		}
 		service := serviceRecord{Containers: r.Services[name].Containers + 1, Hash: c.Compose.ConfigHash, Image: c.Image, ImageID: c.ImageID}
 		service.Earlier = p.record.Services[name].imagesBesides(c.Image)
+		service.Builds = p.record.Services[name].Builds
 		if s := p.Services[name]; s != nil && s.Build != nil {
 			service.Build = s.Build.Digest
 		}

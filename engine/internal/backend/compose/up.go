@@ -64,7 +64,7 @@ func (c *change) prepareUp(ctx context.Context) (d deployment, inputs map[string
 		return d, inputs, nil
 	}
 
-	err = c.forServices(ctx, d.built, "build")
+	err = c.build(ctx, d.built)
 	if err != nil {
 		return d, nil, err
 	}
@@ -265,6 +265,10 @@ func (c *change) remember(ctx context.Context, inputs map[string]Version) error 
 	r, err := c.newRecord(inputs)
 	if err != nil {
 		return err
+	}
+	for name, service := range r.Services {
+		service.Builds = c.buildsOf(name, service, inputs)
+		r.Services[name] = service
 	}
 	for name := range c.resolved.Services {
 		if _, hasContainers := r.Services[name]; !hasContainers {
