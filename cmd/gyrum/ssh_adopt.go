@@ -18,7 +18,7 @@ func newSSHAdoptCmd(p *program, f *sshFlags) *cobra.Command {
 		Long: `adopt runs gyrum adopt on each host and writes the roles into your catalog, which it creates if
 there is none. A new destination gets a host record, named after it or by --host. A role whose
 name other hosts use is written as ROLE-HOST. If it has no secrets and equals a role of theirs,
-the record names that role instead. Secrets are encrypted for your key into
+the record names that role instead. Secrets and private files are encrypted for your key into
 secrets/HOST/, so that a second host can use them. Without a key that can decrypt, they stay on
 the host, in /etc/gyrum/secrets. What is not adopted is listed with the reason.
 
@@ -60,7 +60,7 @@ the host, in /etc/gyrum/secrets. What is not adopted is listed with the reason.
 	cmd.Flags().StringVar(&a.Role, "role", "", "write only this `ROLE`, or put single resources into it; with --drift, allow it to change for others too")
 	cmd.Flags().StringArrayVar(&packages, "package", nil, "declare the package `NAME` with its changed files (can be repeated)")
 	cmd.Flags().StringArrayVar(&units, "unit", nil, "declare the unit `NAME` (can be repeated)")
-	cmd.Flags().BoolVar(&a.Plain, "plain", false, "write the values of the named files that only may be secrets to the catalog, and name their lines")
+	cmd.Flags().BoolVar(&a.Plain, "plain", false, "take the named files as text, even if private or doubtful")
 	addWatchFlag(cmd)
 	edits.add(cmd)
 	cmd.Flags().BoolVar(&a.Machine, "machine", false, "store only the host's facts in its record: architecture, CPU count, memory and OS release")

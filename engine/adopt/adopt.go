@@ -89,12 +89,12 @@ type Role struct {
 	// upToDate are the ids of its commands and units that have already taken effect with their present inputs.
 	upToDate []string
 	revealed []revealed
+	// unused are the secrets that had the revealed files.
+	unused []string
 	// replacesLines has the paths whose line resources in the manifest give way to a whole file.
 	replacesLines []string
-	// private has the files that are encrypted whole, although they have no password.
-	private []string
-	// readable has the files that are private or have a password, and whose text is in the role.
-	readable []string
+	// sources are the names in its files folder that the catalog's role uses already.
+	sources []string
 }
 
 // Declared is what the catalog already declares for the host. It is not proposed again.
@@ -131,6 +131,8 @@ type Machine struct {
 	installed installation
 	// mentioned are the paths in /etc that the scripts of packages name.
 	mentioned map[string]bool
+	// placesOfScripts are the matches of ownPlace in those scripts.
+	placesOfScripts map[string]bool
 	// namedBy has the packages of those scripts by path, and those for which ucf manages a path.
 	namedBy map[string][]string
 	// byDigest caches the files of all packages for packagedWithDigest.

@@ -370,7 +370,7 @@ func TestExtendChangesNeighboursTogether(t *testing.T) {
 	r := &Role{
 		Resources: []Resource{{Comment: "left out"}, file},
 		inputs:    []input{{drift.Resource{ID: "systemd_unit:a.service"}, "restart_on", "file:/a"}},
-		revealed:  []revealed{{text}},
+		revealed:  []revealed{{resource: text}},
 	}
 	const manifest = "resources:\n- type: file\n  content: {secret_ref: \"file:/s\"} # b\n  path: /b\n\n# unit\n- type: systemd_unit # a\n  name: a.service\n"
 	const want = "resources:\n- type: file\n  source: b # b\n  path: /b\n# left out\n# why\n- type: file\n  path: /a\n  content: |\n    one\n    two\n" +

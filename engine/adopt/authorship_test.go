@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"strings"
 	"testing"
 	"time"
 
@@ -103,14 +102,38 @@ func TestAFailedServiceIsListedAndKeepsItsInputs(t *testing.T) {
 	}
 }
 
-func TestASecretInAClosedDirectoryIsNotCalledOpen(t *testing.T) {
-	h := machine(t, map[string]string{"/etc/nginx/closed/local.conf": "requirepass hunter2\n"})
-	if err := os.Chmod(h.path("/etc/nginx/closed"), 0o770); err != nil {
-		t.Fatal(err)
+func TestAFileFromDuringAnInstallationIsNoPackagesByItsTimeAlone(t *testing.T) {
+	changedWhenWritten(t)
+	fates := map[string]string{
+		"/usr/local/bin/backup": "taken", "/var/spool/cron/crontabs/root": "taken",
+		"/usr/bin/mine": "listed", "/var/lib/shop/orders": "listed",
+		"/usr/bin/made": "the package's", "/var/lib/nginx/made": "the package's", "/usr/share/nginx/index": "the package's",
 	}
-	_, got := accounted(t, h)
-	mustHave(t, got, "other users from reading this file.\n  # lint:allow open-secret\n  - type: file\n    path: /etc/nginx/closed/local.conf")
-	if strings.Count(got, "Everybody on the host") != 1 { // that is /etc/default/app
-		t.Error(got)
+	files := map[string]string{
+		"/var/log/dpkg.log":                 installations,
+		"/var/lib/dpkg/info/nginx.postinst": "touch /usr/bin/made /var/lib/nginx/$f\n",
+		"/var/lib/dpkg/info/nginx.list":     "/var/spool/cron\n/var/spool/cron/crontabs\n",
+	}
+	for path := range fates {
+		files[path] = "# text\n"
+	}
+	h := machine(t, files)
+	for path := range fates {
+		if err := os.Chtimes(h.path(path), time.Time{}, clockTime(t, "10:00:03.5")); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	s := adoptAll(t, readMachine(t, h), Declared{})
+	for path, want := range fates {
+		got := "listed"
+		if s.Provides(path) {
+			got = "taken"
+		} else if s.Covers(path) {
+			got = "the package's"
+		}
+		if got != want {
+			t.Errorf("%s is %s, want %s", path, got, want)
+		}
 	}
 }

@@ -1,11 +1,14 @@
 package adopt
 
 import (
+	"errors"
 	"os"
 	"syscall"
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"gyrum.ai/engine/host/fsys"
 )
 
 // changed returns when the content, the name or the attributes of a file changed last. Nobody can set this time.
@@ -36,6 +39,21 @@ var ownerOf = func(info os.FileInfo) (uid, gid uint32) {
 
 // hasACL reports whether a file has an access ACL. The group's bits of its mode are then the ACL's mask.
 func hasACL(name string) bool {
-	size, err := syscall.Getxattr(name, "system.posix_acl_access", nil)
-	return err == nil && size > 0
+	acl, _ := accessACL(name)
+	return acl != nil
+}
+
+// accessACL returns the access ACL of a file, or nil if it has none.
+func accessACL(name string) ([]byte, error) {
+	size, err := syscall.Getxattr(name, fsys.ACLName, nil)
+	if errors.Is(err, syscall.ENODATA) || errors.Is(err, syscall.ENOTSUP) {
+		return nil, nil
+	}
+	if err != nil || size == 0 {
+		return nil, err
+	}
+
+	acl := make([]byte, size)
+	_, err = syscall.Getxattr(name, fsys.ACLName, acl)
+	return acl, err
 }

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"gyrum.ai/engine/internal/pkgdb"
+	"gyrum.ai/internal/crontab"
+	"gyrum.ai/internal/subpath"
 )
 
 // span is a time in which a program ran. It excludes its end.
@@ -98,6 +100,14 @@ func (m *Machine) readConfigured() {
 func (m *Machine) madeByPackage(info os.FileInfo) bool {
 	at := info.ModTime()
 	return anyHas(m.configured, at) && !m.atEdge(at)
+}
+
+// isForPeople reports whether a regular file is in a place to which Debian's policy lets no package
+// write, so that its time proves nothing. The tools of TeX and of fonts keep an index there anyway.
+func isForPeople(path string, info os.FileInfo) bool {
+	isIndex := slices.Contains([]string{"ls-R", ".uuid"}, info.Name())
+	isInPlace := subpath.Within(path, "/usr/local") || subpath.Within(path, crontab.UserDir)
+	return isInPlace && info.Mode().IsRegular() && !isIndex
 }
 
 // duringInstall reports whether a time is in a step of dpkg, including the last second.

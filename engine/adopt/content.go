@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -156,14 +157,23 @@ func (r *Role) store(path string, raw []byte) string {
 	if strings.HasPrefix(name, ".env") { // git often ignores that name
 		name = name[1:]
 	}
-	for dir := filepath.Dir(path); r.Files[name] != nil && dir != "/"; dir = filepath.Dir(dir) {
+	for dir := filepath.Dir(path); r.isTaken(name) && dir != "/"; dir = filepath.Dir(dir) {
 		name = filepath.Join(filepath.Base(dir), name)
+	}
+	for r.isTaken(name) { // a file has the name of a directory
+		name = "_" + name
 	}
 	if r.Files == nil {
 		r.Files = map[string][]byte{}
 	}
 	r.Files[name] = slices.Concat([]byte{}, raw) // never nil, also for an empty file
 	return name
+}
+
+// isTaken reports whether a name in the role's files folder is in use, or collides with a directory.
+func (r *Role) isTaken(name string) bool {
+	collides := func(other string) bool { return subpath.Within(name, other) || subpath.Within(other, name) }
+	return slices.ContainsFunc(r.sources, collides) || slices.ContainsFunc(slices.Collect(maps.Keys(r.Files)), collides)
 }
 
 func (m *Machine) stat(path string) (fs.FileInfo, error) { return os.Lstat(m.host.path(path)) }

@@ -24,7 +24,7 @@ const (
 )
 
 // notSearched matches the names of libraries and records, from which no program takes its password.
-var notSearched = lazy.Regexp(`^(\.git|\.cache|\.?venv|node_modules|vendor|\.viminfo)$|history$|\.log$`)
+var notSearched = lazy.Regexp(`^(\.git|\.cache|\.?venv|node_modules|vendor|\.viminfo)$|history$|\.log$|\.(dpkg|ucf)-\w+$`)
 
 // noteCopies names the undeclared files that also have a password of the new roles, because a rotation does not change them.
 func (p *proposal) noteCopies(v *vault, adopted []*adoptedFile) {
@@ -32,7 +32,7 @@ func (p *proposal) noteCopies(v *vault, adopted []*adoptedFile) {
 	if len(used) == 0 {
 		return
 	}
-	skipped := map[string]bool{}
+	skipped := map[string]bool{filepath.Dir(SecretsDir): true}
 	for _, path := range slices.Concat(p.known.Paths, p.m.host.Skip) {
 		skipped[path] = true
 	}
@@ -71,9 +71,10 @@ func firstOf(items []string) string {
 	return fmt.Sprintf("%s and %d more", strings.Join(items[:shown], ", "), len(items)-shown)
 }
 
-// smallFiles returns the small files near the top of the homes and of the directories for applications, the nearest first.
+// smallFiles returns the small files near the top of /etc, the homes and the directories for
+// applications, the nearest first.
 func (m *Machine) smallFiles(skipped map[string]bool) (paths []string) {
-	level := []string{"/root", "/home", "/var/www", "/srv", "/opt", "/usr/local"}
+	level := []string{"/etc", "/root", "/home", "/var/www", "/srv", "/opt", "/usr/local"}
 	for _, u := range m.accounts.users {
 		if strings.HasPrefix(u.home, "/var/lib/") {
 			level = append(level, u.home)

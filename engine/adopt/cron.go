@@ -46,7 +46,7 @@ func parseJobFile(text string) (j jobFile, exact bool) {
 
 // cronJob returns the resource that writes exactly this file, if there is one.
 func cronJob(f *file) (x Resource, ok bool) {
-	if filepath.Dir(f.path) != crontab.SystemDir || HasSecret(f.raw) {
+	if filepath.Dir(f.path) != crontab.SystemDir || HasSecret(f.raw) || mustBeEncrypted(f) {
 		return x, false
 	}
 	parts, exact := parseJobFile(string(f.raw))
@@ -102,7 +102,8 @@ func (p *proposal) takeJob(name string) (*Role, []Resource, error) {
 		f.raw = []byte(cronHeader + text)
 	}
 	if _, ok := cronJob(f); !ok {
-		return nil, nil, fmt.Errorf("a cron_job is one valid job without secrets, input or variables other than PATH; name file:%s instead", f.path)
+		return nil, nil, fmt.Errorf("a cron_job is one valid job in a world-readable file, without secrets, "+
+			"input or variables other than PATH; name file:%s instead", f.path)
 	}
 	r := p.roleOf(f)
 	r.addFile(p.m, f)

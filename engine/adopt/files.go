@@ -11,6 +11,7 @@ import (
 	"strings"
 	"syscall"
 
+	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/internal/crontab"
 	"gyrum.ai/internal/lazy"
 	"gyrum.ai/internal/subpath"
@@ -31,6 +32,8 @@ type file struct {
 	of *pkg
 	// closed is true if some users cannot reach it, because of a folder on the way.
 	closed bool
+	// private is true if some users cannot read it, for that reason or by its own permissions.
+	private bool
 	// tooLarge is true if its content was not read.
 	tooLarge bool
 	// content is set for a file of a web root or an application, which is no configuration, and unread if no service loads it.
@@ -146,6 +149,7 @@ func (m *Machine) read(path string) *file {
 		f.info, f.raw, err = readFile(m.host.path(path))
 		f.tooLarge = len(f.raw) > maxAdopted
 		f.closed = m.isClosed(filepath.Dir(path))
+		f.private = f.closed || err != nil || !m.everyoneMay(path, f.info, fsys.MayRead)
 	}
 	if err != nil {
 		return nil
@@ -172,16 +176,6 @@ func readFile(name string) (fs.FileInfo, []byte, error) {
 	return info, raw, err
 }
 
-// isClosed reports whether some users cannot reach what is in a folder.
-func (m *Machine) isClosed(dir string) bool {
-	for ; dir != "/"; dir = filepath.Dir(dir) {
-		if info, err := os.Stat(m.host.path(dir)); err != nil || info.Mode()&0o001 == 0 {
-			return true
-		}
-	}
-	return false
-}
-
 // byHand reports whether somebody made or changed the file.
 func (m *Machine) byHand(f *file) bool {
 	if generated(f.path) || slices.Contains(m.host.Skip, f.path) || m.installed.came(f.info) {
@@ -192,7 +186,7 @@ func (m *Machine) byHand(f *file) bool {
 	}
 	byGyrum := m.writtenByGyrum(f)
 	mayBeMerged := m.shipped[f.path] != "" && m.isRewritten(f.path, f.info.ModTime()) // ucf's record decides
-	if len(m.owners[f.path]) == 0 && m.madeByPackage(f.info) && !byGyrum && !mayBeMerged {
+	if len(m.owners[f.path]) == 0 && m.madeByPackage(f.info) && !isForPeople(f.path, f.info) && !byGyrum && !mayBeMerged {
 		return false
 	}
 	if f.target != "" {

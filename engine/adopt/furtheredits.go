@@ -87,7 +87,7 @@ func describeFurtherEdits(f *file, shipped original, rules []lines.Rule) string 
 
 // quoteLine returns an edited line for a report, unless it may have a secret.
 func quoteLine(f *file, line string) string {
-	if isHidden(f) || HasSecret([]byte(line)) || !passwords.Vocabulary(nil).IsPlain(line) {
+	if f.private || isHidden(f) || HasSecret([]byte(line)) || !passwords.Vocabulary(nil).IsPlain(line) {
 		return "a line that is not shown"
 	}
 	return strconv.Quote(line)

@@ -46,7 +46,7 @@ type link struct {
 // readScripts notes which files the scripts of packages create, and how ucf knows the files that it manages for them.
 func (m *Machine) readScripts() {
 	m.mentioned, m.links, m.shipped = map[string]bool{}, map[string]link{}, map[string]string{}
-	m.namedBy = map[string][]string{}
+	m.namedBy, m.placesOfScripts = map[string][]string{}, map[string]bool{}
 	for _, script := range pkgdb.Open(m.host.Root).Scripts() {
 		raw, _ := os.ReadFile(script.Path)
 		for _, name := range inScript().FindAllString(string(raw), -1) {
@@ -55,6 +55,9 @@ func (m *Machine) readScripts() {
 			if !slices.Contains(m.namedBy[name], script.Package) {
 				m.namedBy[name] = append(m.namedBy[name], script.Package)
 			}
+		}
+		for _, place := range ownPlace().FindAllString(string(raw), -1) {
+			m.placesOfScripts[place] = true
 		}
 		for _, made := range makesLink().FindAllStringSubmatch(string(raw), -1) {
 			if p := m.packages[script.Package]; p != nil && script.Kind == "postinst" {

@@ -40,7 +40,8 @@ func (m *Machine) unitField(u *unit, name string) string {
 
 // describe returns a sentence about a unit that somebody added.
 func (m *Machine) describe(u *unit) string {
-	if text := m.unitField(u, "Description"); text != "" {
+	text := m.unitField(u, "Description")
+	if text != "" && !m.isPrivate(u.file) {
 		return sentence(strings.TrimSuffix(text, "."))
 	}
 	return "The service " + u.name + "."

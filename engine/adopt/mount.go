@@ -56,6 +56,11 @@ func (p *proposal) takeMount(at string) (*Role, []Resource, error) {
 }
 
 func (m *Machine) mountResource(at string) (Resource, error) {
+	if m.isPrivate(mounttab.Fstab) {
+		return Resource{}, fmt.Errorf("not every user may read %s; declare the mount by hand, or adopt file:%[1]s",
+			mounttab.Fstab)
+	}
+
 	entries := slices.DeleteFunc(m.fstab(), func(e mounttab.Entry) bool { return e.Path != at })
 	if len(entries) != 1 {
 		return Resource{}, fmt.Errorf("%s has %d entries for it, and must have one", mounttab.Fstab, len(entries))

@@ -40,13 +40,22 @@ func (p *proposal) outgrownFiles() (all []Omission) {
 // contentOf returns what a resource writes into its file. A secret that cannot be read is empty.
 func (d Declared) contentOf(res *drift.Resource) ([]byte, error) {
 	if res.Content == nil {
-		return d.Secrets[res.Secrets["content"]], nil
+		raw := d.Secrets[res.Secrets["content"]]
+		if !declares.SecretTemplate(res) {
+			return raw, nil
+		}
+		return d.expand(res, raw)
 	}
+
 	raw, err := res.Content.Open()
 	if err != nil || !declares.Placeholders(res) {
 		return raw, err
 	}
+	return d.expand(res, raw)
+}
 
+// expand returns a text with the secrets of a resource in place of its placeholders.
+func (d Declared) expand(res *drift.Resource, raw []byte) ([]byte, error) {
 	values := map[string]string{}
 	for field, ref := range res.Secrets {
 		values[strings.TrimPrefix(field, "secrets.")] = secret.NewValue(d.Secrets[ref]).Variable()

@@ -46,6 +46,8 @@ func TestRootsDirectoryInAUsersGetsThatUser(t *testing.T) {
 
 func TestPrivateDataFromTheTimeOfAnInstallationIsNotCovered(t *testing.T) {
 	h := machine(t, map[string]string{
+		"/var/lib/dpkg/info/tree.postinst": "touch /var/lib/alpha/index\n",
+
 		"/var/lib/alpha/index":    "made by a script",
 		"/var/lib/alpha/accounts": "written by the service",
 		"/var/log/dpkg.log": "2020-01-01 10:00:00 configure tree:amd64 1 1\n" +

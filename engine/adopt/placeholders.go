@@ -11,7 +11,9 @@ func (r *Role) escapePlaceholders() {
 		all = append(all, &r.Resources[i])
 	}
 	for i := range r.revealed {
-		all = append(all, &r.revealed[i].resource)
+		if !r.revealed[i].isTemplate {
+			all = append(all, &r.revealed[i].resource)
+		}
 	}
 	for _, x := range all {
 		if x.Type != "file" && x.Type != "line" || x.Value("secrets") != nil || x.Text("state") == "absent" {

@@ -1,47 +1,101 @@
 package adopt
 
 import (
+	"io/fs"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
+	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/engine/host/own"
+	"gyrum.ai/engine/internal/effect/gates"
 	"gyrum.ai/internal/lazy"
 )
 
-// firewallRules matches the output of iptables-save and ipset save, a ruleset of nftables, a script that adds rules, and a zone of
-// firewalld.
-var firewallRules = lazy.Regexp(`(?m)^\*(filter|nat|mangle|raw|security)\s*$|^create \S+ (hash|bitmap|list):|` +
-	`^\s*(table \w+( \S+)? \{|add rule |flush ruleset)|^\s*(/\S+/)?(ip6?tables(-\w+)? (-t \w+ )?-[AIP]|nft (add|insert)) |^<(zone|policy|direct)\b`)
-
-// firewallDirectory matches the configuration of firewalls whose files have no telling syntax.
-var firewallDirectory = lazy.Regexp(`^/etc/(iptables|nftables[^/]*|firewalld|shorewall6?|ferm)(/|$)`)
-
-// isFirewall reports whether a file has firewall rules. A plan must be able to show their changes, and an undo to restore them.
-func isFirewall(f *file) bool {
-	return firewallDirectory().MatchString(f.path) || firewallRules().Match(f.raw)
+// everyoneMay reports whether every user has a permission on a file or directory, by its mode and its ACL.
+func (m *Machine) everyoneMay(path string, info fs.FileInfo, permission uint32) bool {
+	acl, err := accessACL(m.host.path(path))
+	return err == nil && fsys.EveryoneMay(own.Info(info), acl, permission)
 }
 
-// allowOpenSecret is the comment that keeps gyrum lint from reporting the mode that a file has on the host.
-const allowOpenSecret = "Everybody on the host can read this secret. Consider mode 0640 with the group of the service that reads it.\n" +
-	"lint:allow open-secret"
+// isClosed reports whether some users cannot reach what is in a folder, by its name or where its links lead.
+func (m *Machine) isClosed(folder string) bool {
+	for _, dir := range slices.Compact([]string{folder, m.resolved(folder)}) {
+		for ; dir != "/"; dir = filepath.Dir(dir) {
+			info, err := os.Stat(m.host.path(dir))
+			if err != nil || !m.everyoneMay(dir, info, fsys.MayEnter) {
+				return true
+			}
+		}
+	}
+	return false
+}
 
-// allowEnclosedSecret is that comment for a file in a directory that not everybody may enter.
-const allowEnclosedSecret = "Only the mode of its directory keeps other users from reading this file.\n" +
-	"lint:allow open-secret"
+// isPrivate reports whether not everybody may read the file at a path, or where a link there leads.
+func (m *Machine) isPrivate(path string) bool {
+	f := m.look(m.resolved(path))
+	return f != nil && f.private
+}
+
+// rulesOnly matches the tables that are private by convention, and that gates does not have.
+var rulesOnly = lazy.Regexp(`/pg_(hba|ident)\.conf$|^/var/spool/cron/crontabs/`)
+
+// mustBeEncrypted reports whether a file is private, and none of those whose text a plan has to
+// read: rules for access, crontabs and Compose files. The manual names these exceptions.
+func mustBeEncrypted(f *file) bool {
+	if !f.private || f.plain || f.use == composeFile {
+		return false
+	}
+	hasRules := gates.Has(f.path, gates.HoldsLogins|gates.Restricts) || rulesOnly().MatchString(f.path)
+	return !hasRules && !hasOnlyFirewallRules(f)
+}
+
+var (
+	// ruleset matches the output of iptables-save and ipset save, and a ruleset of nftables.
+	ruleset = lazy.Regexp(`(?m)^\*(filter|nat|mangle|raw|security)\s*$|^create \S+ (hash|bitmap|list):|` +
+		`^\s*(table (ip6?|inet|arp|bridge|netdev) \S+ \{|type \w+ hook \w+ |flush ruleset)`)
+	// ruleCommand matches a line of a script that changes the rules.
+	ruleCommand = lazy.Regexp(`^\s*((/\S+/)?(ip6?tables(-\w+)? (-t \w+ )?-[AIPFNX]|nft (add|insert))( |$)|` +
+		`add (table|chain|rule) )`)
+	// firewallDirectory matches the configuration of firewalls whose files have no telling syntax.
+	firewallDirectory = lazy.Regexp(`^/etc/(iptables|nftables[^/]*|firewalld|shorewall6?|ferm)(/|$)`)
+)
+
+// isRuleset reports whether a file is the configuration of a firewall, and no script.
+func isRuleset(f *file) bool {
+	text := string(f.raw)
+	isScript := strings.HasPrefix(text, "#!/bin/") || strings.HasPrefix(text, "#!/usr/bin/")
+	return !isScript && (firewallDirectory().MatchString(f.path) || ruleset().MatchString(text))
+}
+
+// hasOnlyFirewallRules reports whether a file is a ruleset, or a script that has rules and no other command.
+func hasOnlyFirewallRules(f *file) bool {
+	if isRuleset(f) {
+		return true
+	}
+
+	hasRule := false
+	for line := range strings.Lines(string(f.raw)) {
+		line = strings.TrimSpace(line)
+		if line == "" || line[0] == '#' {
+			continue
+		}
+		if !ruleCommand().MatchString(line) {
+			return false
+		}
+		hasRule = true
+	}
+	return hasRule
+}
 
 // allowUnitSecret is the comment for a unit file with a secret.
-const allowUnitSecret = "Every user can read this secret with systemctl show. Consider a private file that EnvironmentFile= names.\n" +
+const allowUnitSecret = "Every user can read these settings with systemctl show. " +
+	"Put secrets into a private file that EnvironmentFile= names.\n" +
 	"lint:allow secret-in-unit"
 
 // unitFile matches the files whose settings systemd shows to every user.
 var unitFile = lazy.Regexp(`/systemd/((system|user)([./]|$)).*\.conf$|/systemd/(system|user)\.conf$|\.(service|socket|timer|mount|automount|path|target|container)$`)
-
-// openSecretComment returns the comment for a secret whose own mode lets everybody read it.
-func openSecretComment(f *file) string {
-	if f.closed {
-		return allowEnclosedSecret
-	}
-	return allowOpenSecret
-}
 
 // public matches files that only some may read, and that have no secrets although their values look random.
 var public = lazy.Regexp(`/\.ssh/authorized_keys$|^/etc/ufw/\w+\.(rules|init)$`)
@@ -64,38 +118,28 @@ func (m *Machine) publicLines(f *file) func(line string) bool {
 			shipped[strings.TrimRight(line, "\r\n")] = true
 		}
 	}
-	hasOnlyRules := isFirewall(f) && !strings.HasPrefix(string(f.raw), "#!/bin/") && !strings.HasPrefix(string(f.raw), "#!/usr/bin/")
+	hasOnlyRules := isRuleset(f)
 	return func(line string) bool {
-		isRule := hasOnlyRules && !strings.Contains(line, "#") || firewallRules().MatchString(line)
+		looksLikeRule := ruleset().MatchString(line) || ruleCommand().MatchString(line)
+		isRule := looksLikeRule || (hasOnlyRules && !strings.Contains(line, "#"))
 		return shipped[line] || crontabHeader().MatchString(line) || isRule && !HasSecret([]byte(line))
 	}
 }
 
-// PrivateFiles returns the paths of the files that are encrypted whole, although adopt has found no password in them.
-func (r *Role) PrivateFiles() (paths []string) { return r.private }
-
-// Readable is a file that is private or has a password, and whose text is in a catalog. It may have a secret that reads like words.
-type Readable struct {
+// Encrypted is a file that is encrypted only because not everybody on the host may read it.
+type Encrypted struct {
 	Path string `json:"path"`
-	// In is the file of the catalog that has the text.
-	In string `json:"in"`
+	// Ref is the reference to the secret that has its text.
+	Ref string `json:"secret_ref"`
 }
 
-// ReadableFiles returns the files of the role that a person must read before they are committed.
-func (r *Role) ReadableFiles() (all []Readable) {
-	resources := slices.Clone(r.Resources)
-	for _, v := range r.revealed {
-		resources = append(resources, v.resource)
-	}
-	for _, x := range resources {
-		if !slices.Contains(r.readable, x.path()) {
-			continue
+// EncryptedFiles returns the files of the role that a person may make plain after reading them.
+func (r *Role) EncryptedFiles() (all []Encrypted) {
+	for _, x := range r.Resources {
+		ref, isSecret := x.Value("content").(secretRef)
+		if isSecret && x.mayBePlain {
+			all = append(all, Encrypted{Path: x.path(), Ref: ref.Ref})
 		}
-		in := "host-roles/" + r.Name + ".yaml"
-		if source := x.Text("source"); source != "" {
-			in = "host-roles/" + r.Name + "/files/" + source
-		}
-		all = append(all, Readable{Path: x.path(), In: in})
 	}
-	return slices.Compact(all)
+	return all
 }

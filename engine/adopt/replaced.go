@@ -1,19 +1,26 @@
 package adopt
 
 import (
+	"bytes"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/internal/manifest/declares"
 	"gyrum.ai/engine/internal/manifest/document"
 	"gyrum.ai/engine/internal/manifest/schema"
 )
 
 // revealed is a declared file whose content moves from a secret to the role's files directory. Only the source and the secrets of its
 // resource are written. If it has to stay a secret, it has no source, and its comment has the reason.
-type revealed struct{ resource Resource }
+type revealed struct {
+	resource Resource
+	// isTemplate is set if the source is the secret's own text, so the field secrets stays as it is.
+	isTemplate bool
+}
 
 // declaredAt returns the resources of the catalog that manage a file or a part of it.
 func (p *proposal) declaredAt(path string) []drift.Resource {
@@ -42,10 +49,7 @@ func (p *proposal) redeclare(f *file, declared []drift.Resource) (*Role, error) 
 		}
 	}
 	if isEncryptedWhole(first) {
-		f.isDeclared = true
-		r.Notes = append(r.Notes, "the role no longer uses the secret that was all of "+f.path+"; delete it unless something else does")
-		r.revealed = append(r.revealed, revealed{p.m.fileResource(f)})
-		return r, nil
+		return r, p.reveal(r, f, first)
 	}
 	r.addFile(p.m, f)
 	r.replacesLines = append(r.replacesLines, f.path)
@@ -54,6 +58,41 @@ func (p *proposal) redeclare(f *file, declared []drift.Resource) (*Role, error) 
 		r.Resources[at].Set("validate", first.Text("validate"))
 	}
 	return r, nil
+}
+
+// reveal takes a file as text whose content is a secret. If that has placeholders, they all stay,
+// since whoever has read the encrypted text has not seen their values.
+func (p *proposal) reveal(r *Role, f *file, res drift.Resource) error {
+	ref := res.Secrets["content"]
+	r.unused = append(r.unused, ref.Name)
+	if !declares.SecretTemplate(&res) {
+		f.isDeclared = true
+		r.revealed = append(r.revealed, revealed{resource: p.m.fileResource(f)})
+		return nil
+	}
+
+	content, err := p.known.contentOf(&res)
+	switch {
+	case !f.plain:
+		return errors.New("nothing was written: " + staysEncrypted(f.path, "the catalog has it so"))
+	case p.known.Secrets[ref] == nil || err != nil:
+		return fmt.Errorf("nothing was written: the secrets of %s cannot be read; a check shows why", res.ID)
+	case !bytes.Equal(content, f.raw):
+		return fmt.Errorf("nothing was written: %s differs from the catalog; first apply, or use --drift", f.path)
+	}
+
+	x := NewResource("file", "path", f.path)
+	x.Set("source", r.store(f.path, p.known.Secrets[ref]))
+	r.revealed = append(r.revealed, revealed{resource: x, isTemplate: true})
+	return nil
+}
+
+// noteUnused names the secrets that had the revealed files.
+func (r *Role) noteUnused() {
+	if len(r.unused) > 0 {
+		r.Notes = append(r.Notes, "the role "+r.Name+" no longer needs these secrets, "+
+			"so delete them unless something else does: "+strings.Join(r.unused, " "))
+	}
 }
 
 // replaceSecret gives the file in a manifest a source in place of its secret.

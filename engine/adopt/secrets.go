@@ -154,6 +154,22 @@ func (r *Role) secret(name string, value []byte) secretRef {
 	return r.keepSecret(path, value)
 }
 
+// keepFile keeps the text of a file for the host, under a name that no password has, and returns the
+// reference to it.
+func (v *vault) keepFile(r *Role, path string, text []byte) secretRef {
+	stem := withKind(secretName(r.prefixed(filepath.Base(path))), string(text))
+	stem = stem[:min(len(stem), maxFileSecretName)]
+	name := stem
+	for n := 2; v.names[name] || !v.isFree(name, string(text)); n++ {
+		name = fmt.Sprint(stem, "-", n)
+	}
+	v.names[name] = true
+	return r.keepSecret(SecretsDir+"/"+name, text)
+}
+
+// maxFileSecretName leaves room for a number and an extension in the name of a file.
+const maxFileSecretName = 200
+
 // prefixed returns a name that begins with that of the role.
 func (r *Role) prefixed(name string) string {
 	if strings.HasPrefix(name, r.Name) {

@@ -31,14 +31,22 @@ func (m *Machine) bootSettings() (files []sysctl.File) {
 }
 
 // parameters declares the kernel parameters that a file sets. It reports whether they replace the file. They do not if it has patterns,
-// or parameters that this kernel lacks or that a blank host gets only with a module.
+// or parameters that this kernel lacks or that a blank host gets only with a module. No value is taken from a private file.
 func (p *proposal) parameters(f *file) bool {
+	if f.private {
+		return false
+	}
+
 	keys, complete := sysctl.Assigned(string(f.raw))
 	boot := p.m.bootSettings()
 	for _, key := range keys {
 		value, from := sysctl.Winner(boot, key)
 		if from == "" {
 			value, _ = sysctl.Winner([]sysctl.File{{Path: f.path, Text: string(f.raw)}}, key)
+		}
+		if from != "" && p.m.isPrivate(from) {
+			complete = false
+			continue
 		}
 		x := parameterResource(key, value)
 		if _, err := os.ReadFile(p.m.host.path("/proc/sys/" + key)); err != nil || sysctl.Module(key) != "" || x.Invalid() != "" {

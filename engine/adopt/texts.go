@@ -25,12 +25,14 @@ type adoptedFile struct {
 	// resource points into the role's resources or its revealed files.
 	resource *Resource
 	text     *passwords.Text
-	// obstacle is set if the file is encrypted whole.
+	// obstacle is set if the file is encrypted whole, whoever may read it.
 	obstacle passwords.Obstacle
+	// hasPlaceholders is set if its content has some, whether that is encrypted or not.
+	hasPlaceholders bool
 }
 
-// addContents gives each file its content: text with a placeholder for each password and each doubtful value, or else a secret. It also gives the accounts of
-// databases their passwords.
+// addContents gives each file its content: a text with a placeholder for each password and each doubtful
+// value, which is a secret itself if the file is private. It also gives the accounts of databases their passwords.
 func (p *proposal) addContents() {
 	names := p.names()
 	files := p.readTexts(names)
@@ -86,6 +88,9 @@ func (f *adoptedFile) addPassword(v *vault, place passwords.Place) *password {
 	hint := cmp.Or(place.Name, "password")
 	if place.IsDoubtful {
 		hint = cmp.Or(place.Name, filepath.Base(f.path))
+	}
+	if place.IsDoubtful && mustBeEncrypted(f.file) { // the first word of an unknown line may be a secret too
+		hint = filepath.Base(f.path)
 	}
 	if place.IsHash && !strings.Contains(strings.ToLower(hint), "hash") {
 		hint += "-hash"
@@ -197,25 +202,28 @@ func (p *proposal) markPasswords(f *adoptedFile, distinct, words []string) {
 		f.text.MarkDoubtful()
 		f.obstacle = f.text.Obstacle()
 	}
+	if f.obstacle != "" {
+		f.text.ForgetDoubtful()
+	}
 }
 
+// addContent gives the resource its content, as text or as a secret.
 func (f *adoptedFile) addContent(m *Machine, v *vault) {
 	r, x := f.role, f.resource
-	template, err := f.text.Template(func(value string) string { return v.byValue[value].name })
-	hasPlaces := len(f.text.Places()) > 0
-	if hasPlaces && err != nil {
-		f.obstacle = cmp.Or(f.obstacle, passwords.Inseparable)
+	text := f.template(v)
+	isEncrypted := (f.obstacle != "" || mustBeEncrypted(f.file)) && f.hasOwnText(text)
+	if !isEncrypted {
+		f.obstacle = ""
 	}
-	if f.obstacle == "" && (f.text.IsSensitive() || hasPlaces) && f.text.HasOwnText() {
-		r.readable = append(r.readable, f.path)
-	}
-	isPlain := f.obstacle == "" && !hasPlaces
+
+	isPlain := !isEncrypted && !f.hasPlaceholders
 	if x.Type != "file" && isPlain { // a cron_job has its text already
 		return
 	}
 	if x.Type != "file" {
 		*x = m.fileResource(f.file)
 	}
+
 	switch {
 	case isPlain && f.needsSource():
 		x.setContent("source", r.store(f.path, f.raw))
@@ -223,22 +231,50 @@ func (f *adoptedFile) addContent(m *Machine, v *vault) {
 	case isPlain:
 		x.setContent(r.public(f.path, f.raw))
 		return
-	case f.obstacle == "":
-		x.setContent("source", r.store(f.path, []byte(template)))
-		x.Set("secrets", f.secrets(v))
-		f.noteUnguarded()
+	case !isEncrypted:
+		x.setContent("source", r.store(f.path, text))
 	case f.isDeclared:
-		x.Comment = f.path + " stays encrypted whole, because " + string(f.obstacle) + "; if it has no secret, add --plain"
+		x.Comment = staysEncrypted(f.path, cmp.Or(string(f.obstacle), "not every user may read it"))
 		return
 	default:
-		x.setContent("content", r.secret(filepath.Base(f.path), f.raw))
+		x.setContent("content", v.keepFile(r, f.path, text))
+		x.mayBePlain = f.obstacle == ""
 	}
-	if f.info.Mode()&0o004 != 0 {
-		x.Comment = strings.TrimSpace(x.Comment + "\n" + openSecretComment(f.file))
+
+	if f.hasPlaceholders {
+		x.Set("secrets", f.secrets(v))
+		f.noteUnguarded()
 	}
+	x.Set("mode", modeOf(f.info)) // only a mode that is written out may let everybody read a secret
 	if unitFile().MatchString(f.path) {
 		x.Comment = strings.TrimSpace(x.Comment + "\n" + allowUnitSecret)
 	}
+}
+
+func staysEncrypted(path, reason string) string {
+	return path + " stays encrypted whole, because " + reason + "; if it has no secret, add --plain"
+}
+
+// template returns the text with its placeholders. If it cannot have any, it returns the file as it is.
+func (f *adoptedFile) template(v *vault) []byte {
+	if len(f.text.Places()) == 0 || (f.obstacle != "" && !f.text.CanHavePlaceholders()) {
+		return f.raw
+	}
+	text, err := f.text.Template(func(value string) string { return v.byValue[value].name })
+	if err != nil {
+		f.obstacle = cmp.Or(f.obstacle, passwords.Inseparable)
+		return f.raw
+	}
+	f.hasPlaceholders = true
+	return []byte(text)
+}
+
+// hasOwnText reports whether the result of template has anything besides placeholders and white space.
+func (f *adoptedFile) hasOwnText(text []byte) bool {
+	if f.hasPlaceholders {
+		text = secretPlaceholder().ReplaceAll(text, nil)
+	}
+	return len(bytes.TrimSpace(text)) > 0
 }
 
 // needsSource reports whether even a short text stays out of the manifest, where it would look like a secret or a template of gyrum.
@@ -297,7 +333,8 @@ func withKey(place string, doubt passwords.Doubt) string {
 func (f *adoptedFile) noteEncrypted(v *vault) {
 	var shared []string
 	for _, place := range f.text.Places() {
-		if pw := v.byValue[place.Value]; len(pw.users) > 0 || pw.ref.Ref != "" {
+		pw := v.byValue[place.Value]
+		if !f.hasPlaceholders && (len(pw.users) > 0 || pw.ref.Ref != "") {
 			shared = append(shared, pw.name)
 		}
 	}
@@ -308,16 +345,13 @@ func (f *adoptedFile) noteEncrypted(v *vault) {
 		return
 	}
 	f.role.Notes = append(f.role.Notes, note)
-	if !slices.ContainsFunc(f.text.Places(), func(p passwords.Place) bool { return !p.IsDoubtful }) {
-		f.role.private = append(f.role.private, f.path)
-	}
 }
 
 // noteMentions names the files in which an ordinary password also stands as a word, where it stays.
 func (pw *password) noteMentions(files []*adoptedFile) {
 	var paths []string
 	for _, f := range files {
-		if f.obstacle == "" && f.text.Mentions(pw.value) {
+		if f.text.Mentions(pw.value) {
 			paths = append(paths, f.path)
 		}
 	}

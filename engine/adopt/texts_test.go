@@ -94,12 +94,14 @@ func TestOtherPlacesOfAPasswordAreNamed(t *testing.T) {
 		"/etc/ping.conf":           "url https://ping.example/c4e1a7b2-93df-4c58-8a16-5e7d20f9b3ac\n",
 		"/srv/blog/wp-config.php":  "<?php define('DB_PASSWORD', 'Xk7pQ2vLm9Rt4w');\n",
 		"/home/dev/.my.cnf":        "password=Xk7pQ2vLm9Rt4w\n",
+		"/etc/gyrum/secrets/old":   "Xk7pQ2vLm9Rt4w",
+		"/etc/netplan/wifi.yaml":   "password: Xk7pQ2vLm9Rt4w\n",
 		"/home/dev/.bash_history":  "mysql -pXk7pQ2vLm9Rt4w\n",
 	})
 	text, notes, secrets := catalogOf(adoptAll(t, readMachine(t, h), Declared{}).Roles)
 	expectAll(t, text, "basic: ${secret:system-basic}\n", "url https://ping.example/${secret:system-url}\n")
 	expectAll(t, notes, "/etc/upstream.yml has the password nginx-requirepass in an encoding",
-		"nginx-requirepass also stands in /home/dev/.my.cnf, /srv/blog/wp-config.php, where a rotation")
+		"nginx-requirepass also stands in /etc/netplan/wifi.yaml, /home/dev/.my.cnf, /srv/blog/wp-config.php, where a rotation")
 	if secrets["system-basic"] != encoded || strings.Contains(text+notes, encoded) || strings.Contains(text+notes, "Xk7p") {
 		t.Errorf("the secrets are %q, with\n%s%s", secrets, text, notes)
 	}
@@ -159,9 +161,41 @@ func TestAFileThatWasEncryptedWholeBecomesText(t *testing.T) {
 	if err != nil || len(roles[0].Secrets) > 0 {
 		t.Fatalf("with --plain: %v, %v", roles, err)
 	}
-	expectAll(t, fmt.Sprint(roles[0].Notes, roles[0].ReadableFiles()), "a secret in line 2 (licence) of /etc/a.conf", "{/etc/a.conf host-roles/a/files/a.conf}")
+	expectAll(t, fmt.Sprint(roles[0].Notes), "a secret in line 2 (licence) of /etc/a.conf", "does: secrets/h/a.conf.age")
 	changed, err := document.Update([]byte(manifest), roles[0].extend)
 	expectAll(t, fmt.Sprint(string(changed), string(roles[0].Files["a.conf"]), err), "source: a.conf\n", "age:secrets/h/db.age", "login ${secret:db} old\n")
+}
+
+func TestAnEncryptedTextBecomesPlainWithAllItsPlaceholders(t *testing.T) {
+	const template = "login ${secret:a}\nlicence ${secret:b} $${secret:c}\n"
+	ref := func(name string) drift.SecretRef { return drift.SecretRef{Provider: "age", Name: name} }
+	known := Declared{
+		Secrets: map[drift.SecretRef][]byte{ref("text"): []byte(template), ref("a"): []byte("pencil"), ref("b"): []byte("4711")},
+		Resources: []drift.Resource{
+			{ID: "file:/etc/a/config", Type: "file", Role: "a", Declared: []byte(`{"path":"/etc/a/config","secrets":{}}`),
+				Secrets: map[string]drift.SecretRef{"content": ref("text"), "secrets.a": ref("a"), "secrets.b": ref("b")}},
+			{ID: "file:/etc/b/config", Type: "file", Role: "a", Declared: []byte(`{"path":"/etc/b/config"}`),
+				Content: &drift.Content{Source: "host-roles/a/files/config"}},
+		},
+	}
+	h := machine(t, map[string]string{"/etc/a/config": "login pencil\nlicence 4711 ${secret:c}\n"})
+	take := func() ([]*Role, error) {
+		return adoptSome(t, readMachine(t, h), []string{"file:/etc/a/config"}, "", known)
+	}
+
+	_, err := take()
+	expectAll(t, fmt.Sprint(err), "add --plain")
+
+	known.Plain = true
+	r := must(take())[0]
+	r.escapePlaceholders()
+	if got := string(r.Files["a/config"]); got != template || len(r.Files) != 1 || len(r.Secrets) > 0 {
+		t.Errorf("the files are %q, and the new secrets %q", r.Files, r.Secrets)
+	}
+
+	writeFile(t, h, "/etc/a/config", "login pencil\nunread\n")
+	_, err = take()
+	expectAll(t, fmt.Sprint(err), "differs from the catalog")
 }
 
 func TestOnlyAVeryLongFileWithoutSectionsBecomesLines(t *testing.T) {

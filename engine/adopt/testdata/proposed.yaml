@@ -2,13 +2,12 @@ role: app
 description: Answers the site.
 requires: [tools, users]
 resources:
-  # Everybody on the host can read this secret. Consider mode 0640 with the group of the service that reads it.
-  # lint:allow open-secret
   - type: file
     path: /etc/default/app
     source: app
     secrets:
       app-api-token: {secret_ref: "file:/etc/gyrum/secrets/app-api-token"}
+    mode: "0644"
   - {type: file, path: /etc/systemd/system/app.service, source: app.service}
   - type: file
     path: /usr/local/bin/app

@@ -38,6 +38,20 @@ func (d Dpkg) LocalDiversions() (paths []string) {
 	return paths
 }
 
+// Override is an entry of dpkg-statoverride.
+type Override struct{ User, Group, Mode, Path string }
+
+// Overrides returns the entries of dpkg-statoverride, whoever has added them.
+func (d Dpkg) Overrides() (all []Override) {
+	raw, _ := os.ReadFile(d.Path("statoverride")) // a host without any may lack the file
+	for line := range strings.SplitSeq(string(raw), "\n") {
+		if words := strings.SplitN(line, " ", 4); len(words) == 4 {
+			all = append(all, Override{User: words[0], Group: words[1], Mode: words[2], Path: words[3]})
+		}
+	}
+	return all
+}
+
 func (d Dpkg) Installed() ([]Package, error) { return d.inState("installed") }
 
 func (d Dpkg) Removed() []Package {

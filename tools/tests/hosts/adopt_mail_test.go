@@ -30,11 +30,8 @@ func TestAnAdoptedMailServerIsRotatedAndRebuilt(t *testing.T) {
 
 	report := m.operator(0, "mkdir ~/new; cd ~/new; gyrum ssh adopt root@old", "this machine is in sync with the new roles")
 	t.Log(report)
-	_, list, _ := strings.Cut(report, "read these before you commit")
-	if !strings.Contains(list, "(/etc/office/repo.txt)") {
-		t.Errorf("the final list lacks the passphrase's file: %s", list)
-	}
-	m.prints("cd /home/op/new; grep -rl needle .; cat host-roles/*/files/rsyncd.secrets", "copier:${secret:system-copier}")
+	m.prints("cd /home/op/new; grep -rl -e needle -e geese .", "")
+	m.operator(0, "cd ~/new; gyrum ssh adopt old --plain file:/etc/dovecot/users")
 	m.operator(0, "cd ~/new; gyrum lint")
 
 	m.operator(1, "cd ~/new; gyrum secret generate --force secrets/old/dovecot-anna-hash.age", "password hash that begins with $6$")

@@ -48,10 +48,12 @@ func TestAdoptedPasswordsAreSharedSecrets(t *testing.T) {
 	expectShop(t, old)
 
 	t.Log(m.operator(0, "mkdir ~/new; cd ~/new; gyrum ssh adopt root@old", "this machine is in sync with the new roles",
-		"files/mail.conf (/etc/shop/mail.conf)", "the password of mysql_user:analyst#localhost"))
-	m.prints("cd /home/op/new; grep -rl needle .; grep 'content: {secret_ref' host-roles/*.yaml; true", "")
-	m.prints("cd /home/op/new; ls secrets/old | xargs", "mysql-backup-password.age mysql-shop-password.age redis-requirepass.age shop-mail-conf.age")
-	m.operator(0, "cd ~/new; cat host-roles/*/files/*", "maxmemory 64mb", "MaxAuthTries 4", "#PermitRootLogin", "user = backup", "$ENV{MYSQL_PWD}")
+		"/etc/shop/mail.conf in secrets/old/", "the password of mysql_user:analyst#localhost"))
+	m.prints("cd /home/op/new; grep -rl needle .", "")
+	m.prints(`cd /home/op/new; grep -rhv 'content: ' host-roles/*.yaml | grep -o '[a-z-]*\.age' | sort -u | xargs`,
+		"mysql-backup-password.age mysql-shop-password.age redis-requirepass.age shop-mail-conf.age")
+	m.operator(0, "cd ~/new; cat host-roles/*/files/*; for f in secrets/old/*.c*nf.age; do gyrum secret show $f; done",
+		"maxmemory 64mb", "MaxAuthTries 4", "#PermitRootLogin", "user = backup")
 	m.operator(0, "cd ~/new; gyrum secret show secrets/old/mysql-shop-password.age", "needle@db/'7%")
 
 	for _, name := range []string{"mysql-shop-password", "mysql-backup-password", "redis-requirepass"} {
@@ -74,7 +76,8 @@ func TestAdoptedPasswordsAreSharedSecrets(t *testing.T) {
 	m.operator(2, "cd ~/new; gyrum ssh check old", "dev", "sudo")
 	m.operator(0, "cd ~/new; gyrum ssh adopt old --drift --auto-confirm && cat host-roles/users.yaml", "groups: [sudo]")
 
-	// A file with a doubtful value is text, so its changes can be shown and undone.
+	// A doubtful value keeps its placeholder in a file that is made plain, whose changes can then be shown.
+	m.operator(0, "cd ~/new; gyrum ssh adopt old --plain file:/etc/shop/mail.conf")
 	m.operator(2, "cd ~/new; sed -i s/587/465/ host-roles/*/files/mail.conf; gyrum ssh check old --diff --show-private", "+port = 465", "was ${secret:shop-mail-conf}")
 	m.operator(0, "cd ~/new; gyrum ssh apply old --auto-confirm && gyrum ssh undo old --auto-confirm")
 	if got := old.Shell("head -n 1 /etc/shop/mail.conf"); got != "port = 587" {

@@ -136,7 +136,7 @@ func TestAnAdoptedServerIsRebuilt(t *testing.T) {
 	m.prints(`cd /home/op/new; grep -rl -e needle-of -e 'PRIVATE KEY' -e SCRAM-SHA -e '\$y\$' -e apr1 -e /etc/gyrum/secrets .`, "")
 	m.prints(`cd /home/op/new; grep -ohE 'type: (cron_job|git|postgres_role|postgres_database|sysctl|ufw_rule)' host-roles/*.yaml | sort | uniq -c | xargs`,
 		"2 type: cron_job 1 type: git 3 type: postgres_database 3 type: postgres_role 3 type: sysctl 5 type: ufw_rule")
-	listed, _, _ = strings.Cut(listed, "read these before you commit") // those are no omissions
+	listed, _, _ = strings.Cut(listed, "kept as secrets, because") // those are no omissions
 	if n := strings.Count(listed, "|   "); n > 20 {
 		t.Errorf("adopt lists %d omissions", n)
 	}

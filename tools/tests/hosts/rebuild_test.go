@@ -171,7 +171,7 @@ func (r *drawRun) adoptedServer(withProbes bool) (listed, result, why string) {
 	if adopted.Code != 0 && adopted.Code != 2 {
 		return "", drawFailed, "adopt"
 	}
-	listed, _, _ = strings.Cut(adopted.Stdout, "read these before you commit")
+	listed, _, _ = strings.Cut(adopted.Stdout, "kept as secrets, because")
 
 	edited := old.Run("sh", "-ec", notingEdits(r.t)+"lasting_edits")
 	r.note("edited files", edited)

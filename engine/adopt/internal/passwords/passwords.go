@@ -221,11 +221,11 @@ func (t *Text) speaksOfSecret(l markedLine) bool {
 // IsSensitive reports whether the text is private or has a password.
 func (t *Text) IsSensitive() bool { return t.IsPrivate || t.HasPlaceholders || t.hasPassword() }
 
-// HasOwnText reports whether the file has anything besides its places and its public lines.
-func (t *Text) HasOwnText() bool {
-	return slices.ContainsFunc(t.lines, func(l markedLine) bool {
-		return !l.isPublic && !pemBoundary().MatchString(l.text) && len(Words(strings.ReplaceAll(l.rest(), "${secret}", ""))) > 0
-	})
+// ForgetDoubtful removes the places that MarkDoubtful has added.
+func (t *Text) ForgetDoubtful() {
+	for i := range t.lines {
+		t.lines[i].places = slices.DeleteFunc(t.lines[i].places, func(p Place) bool { return p.IsDoubtful })
+	}
 }
 
 // Doubt is a line that may have a secret.

@@ -52,7 +52,6 @@ func isWide(content string) bool {
 func (t *Text) Obstacle() Obstacle {
 	places := t.Places()
 	hasKey := func(l markedLine) bool { return !l.isPublic && !l.isComment() && keyHeader().MatchString(l.text) }
-	hasLineBreak := func(p Place) bool { return strings.Contains(p.Value, "\r") }
 	isProtected := t.IsSensitive() || len(places) > 0 || t.hasLostSecret()
 	switch {
 	case isWide(t.Content):
@@ -67,10 +66,17 @@ func (t *Text) Obstacle() Obstacle {
 		return Unsearchable
 	case t.hidesPasswords:
 		return Credentials
-	case slices.ContainsFunc(places, hasLineBreak), len(places) > maxPlaces, t.hasLostSecret():
+	case !t.CanHavePlaceholders(), t.hasLostSecret():
 		return Inseparable
 	}
 	return ""
+}
+
+// CanHavePlaceholders reports whether the file is a text, and each of its places can become a secret.
+func (t *Text) CanHavePlaceholders() bool {
+	places := t.Places()
+	hasLineBreak := func(p Place) bool { return strings.Contains(p.Value, "\r") }
+	return !t.isBinary && len(places) <= maxPlaces && !slices.ContainsFunc(places, hasLineBreak)
 }
 
 // hasLostSecret reports whether a line has a secret whose place is unknown.

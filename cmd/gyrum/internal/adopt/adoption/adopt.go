@@ -53,10 +53,8 @@ type Result struct {
 	Problems []string `json:"problems,omitempty"`
 	// Pending are those that describe the machine correctly, but are in sync only after an apply.
 	Pending []string `json:"pending"`
-	// Private are the paths of the files that are encrypted whole although adopt found no password in them.
-	Private []string `json:"private,omitempty"`
-	// Readable are the files that a person must read before the catalog is committed.
-	Readable []adopt.Readable `json:"readable,omitempty"`
+	// Encrypted are the files that --plain can make plain, once a person has read them.
+	Encrypted []adopt.Encrypted `json:"encrypted,omitempty"`
 	// Differing are the resources that were declared before and are not in sync.
 	Differing []Differing `json:"differing,omitempty"`
 	// Shared has the existing roles that the record names in place of equal new ones, each with the
@@ -253,8 +251,7 @@ func (t *Target) writeRoles(root *os.Root, roles []*adopt.Role, write func(*os.R
 		result.Written = append(result.Written, catalog.Locate(root.FS(), "host-roles/"+r.Name+".yaml"))
 		result.Secrets = append(append(result.Secrets, moved...), slices.Sorted(maps.Keys(r.Secrets))...)
 		result.Notes = append(result.Notes, r.Notes...)
-		result.Private = append(result.Private, r.PrivateFiles()...)
-		result.Readable = append(result.Readable, r.ReadableFiles()...)
+		result.Encrypted = append(result.Encrypted, r.EncryptedFiles()...)
 		result.MachineSpecific = append(result.MachineSpecific, self.resourcesIn(r)...)
 	}
 	slices.Sort(result.Secrets)

@@ -83,8 +83,11 @@ func account(s *adopt.Survey, found *hostscan.Inventory) []adopt.Omission {
 		}
 		switch typ := it.Type(); {
 		case it.Origin == hostscan.Permissions && !subpath.Within(it.Name(), "/etc"):
-			if !hostscan.HasPrivileges(it.File.Xattrs) && s.ChangedAfterInstall(it.Name()) && !s.Provides(it.Name()) {
-				add("the mode or owner of "+it.Name(), adopt.Unsupported, hostscan.OverrideAdvice)
+			what := "the mode or owner of " + it.Name()
+			isListed := slices.ContainsFunc(s.Omitted, func(o adopt.Omission) bool { return o.What == what })
+			isChanged := !hostscan.HasPrivileges(it.File.Xattrs) && s.ChangedAfterInstall(it.Name())
+			if isChanged && !isListed && !s.Provides(it.Name()) {
+				add(what, adopt.Unsupported, hostscan.OverrideAdvice)
 			}
 		case typ == "alternative" && it.Origin == hostscan.Unpackaged && s.ChangedAfterInstall("/etc/alternatives/"+it.Name()):
 			add("the alternative "+it.Name(), adopt.Unsupported, "declare a command that runs update-alternatives --install")

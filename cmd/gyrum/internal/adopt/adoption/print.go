@@ -97,13 +97,14 @@ func mergeNotes(notes []string) (merged []string) {
 	return merged
 }
 
-// PrintReadable lists the files that may have brought a secret into the catalog.
-func PrintReadable(w io.Writer, files []adopt.Readable) {
+// printEncrypted lists the private files, each with the secret that has its text.
+func printEncrypted(w io.Writer, files []adopt.Encrypted) {
 	if len(files) > 0 {
-		fmt.Fprintln(w, "read these before you commit; they are private on the host or have a secret, and adopt cannot recognize every secret:")
+		fmt.Fprintln(w, "kept as secrets, because not every user of the host may read them:")
 	}
 	for _, f := range files {
-		fmt.Fprintln(w, "  "+text.Clean(f.In+" ("+f.Path+")"))
+		_, name, _ := strings.Cut(f.Ref, ":")
+		fmt.Fprintln(w, "  "+text.Clean(f.Path+" in "+name))
 	}
 }
 

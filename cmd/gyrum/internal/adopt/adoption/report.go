@@ -23,7 +23,6 @@ func (result *Result) Share(role, existing string, hosts []string) {
 		return name == "host-roles/"+role+".yaml" || strings.HasPrefix(name, "host-roles/"+role+"/")
 	}
 	result.Written = slices.DeleteFunc(result.Written, isOfRole)
-	result.Readable = slices.DeleteFunc(result.Readable, func(f adopt.Readable) bool { return isOfRole(f.In) })
 }
 
 // Print writes the report. command is how the user adopts more, such as "gyrum ssh adopt web-1".
@@ -79,6 +78,6 @@ func (result *Result) Print(w io.Writer, command string) {
 			fmt.Fprintln(w, "  "+text.Clean(line))
 		}
 	}
-	PrintReadable(w, result.Readable)
+	printEncrypted(w, result.Encrypted)
 	result.printSteps(w, command)
 }

@@ -9,10 +9,7 @@ import (
 )
 
 func TestASharedRoleIsNotReportedAsWritten(t *testing.T) {
-	result := Result{
-		Written:  []string{"host-roles/users-b.yaml"},
-		Readable: []adopt.Readable{{Path: "/etc/sudoers.d/a", In: "host-roles/users-b/files/a"}},
-	}
+	result := Result{Written: []string{"host-roles/users-b.yaml"}}
 	result.Share("users-b", "users", []string{"a"})
 
 	var got strings.Builder
@@ -53,12 +50,13 @@ not adopted, for you to decide:
 
 func TestTheReportEndsWithAtMostTenLinesThatCompleteEveryRole(t *testing.T) {
 	one := []string{"file:/etc/cert.pem"}
-	result := Result{Notes: one, Drift: one, MachineSpecific: one, LackingOnce: one, Readable: []adopt.Readable{{}}}
+	result := Result{Notes: one, Drift: one, MachineSpecific: one, LackingOnce: one}
+	result.Encrypted = []adopt.Encrypted{{Path: "/etc/a b"}}
 	for _, h := range headings {
 		result.Omitted = append(result.Omitted, adopt.Omission{What: "something", Reason: h.reason})
 	}
 
-	wanted := []string{"renewal: file:/etc/cert.pem"}
+	wanted := []string{"renewal: file:/etc/cert.pem", "run: gyrum adopt --plain 'file:/etc/a b'\n"}
 	for i := range 12 {
 		role := &adopt.Role{Name: fmt.Sprint("role", i)}
 		for _, path := range []string{"/etc/a", "/etc/b"} {

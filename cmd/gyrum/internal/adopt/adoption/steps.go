@@ -8,7 +8,6 @@ import (
 
 	"gyrum.ai/cmd/gyrum/internal/ui/text"
 	"gyrum.ai/engine/adopt"
-	"gyrum.ai/engine/catalog/findings"
 )
 
 // maxSteps is the number of lines that may follow the last heading of the report.
@@ -17,6 +16,10 @@ const maxSteps = 9
 // printSteps ends the report with what the owner must do.
 func (result *Result) printSteps(w io.Writer, command string) {
 	steps := result.steps()
+	if len(result.Encrypted) > 0 {
+		steps = append(steps, "to keep files of the last list as text, read them, "+
+			"leave out each that still shows a secret, and run: "+plainCommand(result.Encrypted, command))
+	}
 	additions := result.additions(command)
 	if len(additions)+len(steps) > maxSteps {
 		additions = []string{strings.Join(additions, " && ")}
@@ -31,6 +34,15 @@ func (result *Result) printSteps(w io.Writer, command string) {
 	for _, step := range steps {
 		fmt.Fprintln(w, "  "+text.Clean(step))
 	}
+}
+
+// plainCommand returns the command that takes some encrypted files as text.
+func plainCommand(files []adopt.Encrypted, command string) string {
+	var all adopt.Omission
+	for _, f := range files {
+		all.Adopt = append(all.Adopt, "file:"+f.Path)
+	}
+	return commandFor(all, command+" --plain")
 }
 
 // additions returns one command for each existing role that lacks resources.
@@ -54,10 +66,6 @@ func (result *Result) steps() (steps []string) {
 	if len(result.LackingOnce) > 0 {
 		steps = append(steps, "add once: true to these copies of certbot's files, or an apply undoes their renewal: "+
 			strings.Join(result.LackingOnce, ", "))
-	}
-	if len(result.Readable) > 0 {
-		files := findings.Count(len(result.Readable), "file")
-		steps = append(steps, "before you commit, look for secrets in the "+files+" of the last list")
 	}
 	if len(result.Drift)+len(result.Differing)+len(result.Pending) > 0 {
 		steps = append(steps, "run a check, and read what the next apply would change on this machine")

@@ -216,7 +216,7 @@ func (c *Controller) storeAndReport(r remote.Request, reply *remote.Reply, recei
 	if c.JSON {
 		err = json.NewEncoder(&report).Encode(result)
 	} else {
-		result.Print(&report, "gyrum ssh adopt "+r.Host)
+		result.Print(&report, c.command(r.Host, "adopt"))
 	}
 	reply.Stdout = report.String()
 	return err
