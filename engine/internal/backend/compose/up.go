@@ -56,6 +56,10 @@ func (c *change) prepareUp(ctx context.Context) (d deployment, inputs map[string
 	if err != nil {
 		return d, nil, err
 	}
+	err = c.admitPasswords(ctx)
+	if err != nil {
+		return d, nil, err
+	}
 	err = c.admit(ctx, d.changed)
 	if err != nil {
 		return d, nil, err
