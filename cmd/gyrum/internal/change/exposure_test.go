@@ -218,3 +218,27 @@ func TestOnlyADefaultThatGyrumHasAppliedIsOrdinaryDrift(t *testing.T) {
 		b.wantBlocked(apply(), "/srv/new is private")
 	})
 }
+
+func TestASecretThatWouldBreakItsFileIsNotWritten(t *testing.T) {
+	changetest.NeedRoot(t)
+	onMachine(t, func(b *bench) {
+		b.FS.Add("/etc/secret", fsys.Info{Kind: fsys.KindFile, Mode: 0o600}, `a"b`)
+		declare := func(placeholder string) {
+			b.declareShort(`file, path: /etc/a.json, mode: "0600", content: '["` + placeholder + `"]', ` +
+				`secrets: {s: {secret_ref: "file:/etc/secret"}}`)
+		}
+
+		declare("${secret:s}")
+		b.wantBlocked(apply(), "breaks the syntax")
+		b.wantContent("/etc/a.json", "")
+
+		declare("${secret:s|json}")
+		b.do(apply()).want(drift.ExitOK)
+		b.wantContent("/etc/a.json", `["a\"b"]`)
+
+		for _, placeholder := range []string{"${secret:s|raw}", "${secret:s}"} { // the file then has the value
+			declare(placeholder)
+			b.do(apply()).want(drift.ExitOK)
+		}
+	})
+}

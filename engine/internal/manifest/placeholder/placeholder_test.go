@@ -101,6 +101,8 @@ func TestUnfit(t *testing.T) {
 		{"@daily ping --token='${secret:db|cron}'", "5% $off", false},
 		{"ann:${secret:db}", "a\nb", true},
 		{"password:${secret:db}", `a\b`, true},
+		{"url = postgresql://app:${secret:db}@db/app", "a/b", true},
+		{"url = postgresql://app:${secret:db|url}@db/app", "a/b", false},
 		{"ann:${secret:db}", "a $b", false},
 		{"@daily ping ${secret:db|raw}", "5% $off", false},
 		{"mysqldump -p${secret:db}", "5%off", false},

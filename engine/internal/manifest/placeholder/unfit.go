@@ -22,6 +22,8 @@ var (
 	expandingName = lazy.Regexp(`/s?bin/|\.(php|p[lm])$|compose[^/]*\.ya?ml$`)
 	// expandingText matches a Compose file, PHP, or a file of variables that a script may source.
 	expandingText = lazy.Regexp(`(?m)^(services:|<\?php|\s*export |[A-Z][A-Z0-9_]*=|\w+=")`)
+	// urlPassword matches a URL up to its password.
+	urlPassword = lazy.Regexp(`://[^\s/@:]*:$`)
 	// passwordEntry matches a line of a password file, whose last field ends only with the line.
 	passwordEntry = lazy.Regexp(`^[\w.@-]+:\$\{secret:[\w-]+\}\r?$`)
 )
@@ -62,6 +64,9 @@ func Unfit(path, text string, selects func(name string) bool, value string) (lin
 		for _, u := range t.Uses {
 			before += u.Before
 			unescaped := unescapedBy(u.Filter, openQuote().FindStringSubmatch(before)[1], readsPercent)
+			if u.Filter == "" && urlPassword().MatchString(before) {
+				unescaped += "/@?#"
+			}
 			if selects(u.Name) && strings.ContainsAny(value, unescaped) {
 				lines = append(lines, i+1)
 			}
