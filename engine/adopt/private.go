@@ -51,6 +51,11 @@ func mustBeEncrypted(f *file) bool {
 	return !hasRules && !hasOnlyFirewallRules(f)
 }
 
+// StaysText reports whether a private file is one of the exceptions that adopt does not encrypt.
+func StaysText(path string, raw []byte) bool {
+	return !mustBeEncrypted(&file{path: path, raw: raw, private: true})
+}
+
 var (
 	// ruleset matches the output of iptables-save and ipset save, and a ruleset of nftables.
 	ruleset = lazy.Regexp(`(?m)^\*(filter|nat|mangle|raw|security)\s*$|^create \S+ (hash|bitmap|list):|` +

@@ -71,8 +71,9 @@ func TestRunningAnsibleGivesRolesForTheSameHost(t *testing.T) {
 		m.fileContains("/root/site/host-roles/base.yaml", "name: needs-part", "line: a=7", "user: app, group: adm", "/etc/issue.net, state: absent")
 		m.fileContains("/root/site/host-roles/app.yaml", "requires: [base]", "restart_on: - file:/srv/app/conf/app.conf",
 			"run_on: - file:/srv/app/conf/app.conf", "creates: /srv/app/first", "/srv/app/tree/sub/one.txt", "path: /srv/app,")
-		m.fileContains("/root/site/host-roles/app/files/app.conf", "port = 8080 greeting = HELLO! password = ${secret:db_password}", "${secret:inline_token}")
-		m.Shell("! grep -r base-part /root/site")
+		m.fileContains("/etc/gyrum/secrets/app_conf", "port = 8080 greeting = HELLO! password = ${secret:db_password}",
+			"${secret:inline_token}")
+		m.Shell("! grep -r -e base-part -e HELLO /root/site")
 	}
 
 	fresh := bootWithPlaybooks(t, "ansible-core python3-apt")

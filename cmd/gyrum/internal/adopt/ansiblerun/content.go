@@ -12,7 +12,8 @@ import (
 	"gyrum.ai/engine/adopt"
 )
 
-// setContent gives a file its content. Vault values become placeholders. If a secret may remain, the whole content is one.
+// setContent gives a file its content. Vault values become placeholders. If a secret may remain, the
+// whole content is one. The text of a private file is a secret too, with its placeholders.
 func (d *deriver) setContent(it *item, raw []byte, writers []*step) {
 	pieces := d.Vault.Split(string(raw))
 	var rest strings.Builder
@@ -21,15 +22,15 @@ func (d *deriver) setContent(it *item, raw []byte, writers []*step) {
 			rest.WriteString("${x}")
 		}
 	}
-	rendered, withheld := false, false
+	withheld := false
 	for _, s := range writers {
-		rendered = rendered || s.is(renderingModules) && !s.yes("remote_src") && (s.Changed || !s.no("force"))
 		withheld = withheld || s.Encrypted || s.NoLog && len(pieces) == 1
 	}
 	path, public := it.Name(), rest.String()
 	switch {
 	case len(bytes.TrimSpace(raw)) == 0:
-	case withheld, d.Vault.FoundIn(public), adopt.HasSecret([]byte(public)), !rendered && d.State.IsPrivate(path, d.machine), len(pieces) == 1 && hostscan.CredentialFile().MatchString(path),
+	case withheld, d.Vault.FoundIn(public), adopt.HasSecret([]byte(public)),
+		len(pieces) == 1 && hostscan.CredentialFile().MatchString(path),
 		len(pieces) > 1 && (!utf8.Valid(raw) || strings.Contains(public, "{secret:") || strings.Contains(public, "$${x}")):
 		it.Set("content", d.store(it, filepath.Base(path), raw))
 		return
@@ -44,7 +45,11 @@ func (d *deriver) setContent(it *item, raw []byte, writers []*step) {
 			text.WriteString("${secret:" + name + p.Filter + "}")
 		}
 	}
-	it.content = append([]byte{}, text.String()...)
+	if len(bytes.TrimSpace(raw)) > 0 && d.isPrivate(path, raw) {
+		it.Set("content", d.store(it, filepath.Base(path), []byte(text.String())))
+	} else {
+		it.content = append([]byte{}, text.String()...)
+	}
 	if len(refs) > 0 {
 		it.Set("secrets", refs)
 	}

@@ -197,8 +197,12 @@ func (d *deriver) declareFile(path string, e hostscan.Entry, h *history, s *step
 		return nil
 	}
 	onlyEntries := !slices.ContainsFunc(h.managers, func(s *step) bool { return !s.is(entryModules) || s.arg("mode", "owner", "group") != "" })
-	lines := d.declareEntries(path, string(raw), h.writers)
-	if lines == nil {
+	var lines []*item
+	mayShowEntries := !d.isPrivate(path, raw) || !slices.ContainsFunc(h.writers, d.addsUnknownWords)
+	if mayShowEntries {
+		lines = d.declareEntries(path, string(raw), h.writers)
+	}
+	if lines == nil && mayShowEntries {
 		lines = d.declareLines(path, raw, h.writers)
 		onlyEntries = onlyEntries && !subpath.Within(path, crontab.UserDir) // cron reads it only with its user as the owner
 	}
@@ -264,7 +268,8 @@ func (d *deriver) keepUnnamed(it *item, e hostscan.Entry, h *history) {
 		if len(it.secrets) == 0 {
 			it.Set("mode", "keep")
 		} else { // keep would create it with mode 0600
-			d.notCompared = append(d.notCompared, h.managers[0].finding(path, "it has a secret, and an apply makes it world-readable on every host; declare its mode"))
+			d.notCompared = append(d.notCompared, h.managers[0].finding(path,
+				"it has a secret, and an apply makes it world-readable on every host; change its mode"))
 		}
 	}
 	if e.UID == 0 && old.UID == 0 && unnamed("owner") && d.State.Facts.Users["keep"].Name == "" {
@@ -275,9 +280,12 @@ func (d *deriver) keepUnnamed(it *item, e hostscan.Entry, h *history) {
 	}
 }
 
-// setPermissions sets the mode, owner and group. It omits the defaults unless all is set.
+// setPermissions sets the mode, owner and group. It omits the defaults unless all is set, or an
+// apply needs the mode as consent to a public secret or to opening a path.
 func (d *deriver) setPermissions(it *item, e hostscan.Entry, all bool) {
-	if e.Kind != hostscan.Symlink && (all || e.Mode != defaultMode[e.Kind]) {
+	old := d.machine(it.Name())
+	needsConsent := len(it.secrets) > 0 || (old.Kind == e.Kind && old.Mode != e.Mode)
+	if e.Kind != hostscan.Symlink && (all || needsConsent || e.Mode != defaultMode[e.Kind]) {
 		it.Set("mode", e.Mode)
 	}
 	user, group := d.State.Owners(e)

@@ -159,6 +159,8 @@ type recording struct {
 	Skipped    []task
 	OtherPlays []string
 	Vault      vault
+	// PublicWords has the words of the unencrypted playbook.
+	PublicWords map[string]bool
 	// Doubts are the reasons why the run may differ from a usual one.
 	Doubts   []Finding
 	Firewall []ufwRule

@@ -78,6 +78,10 @@ func (r *recorder) finish() {
 		r.plaintext.WriteString("\n" + key.String())
 	}
 	r.Vault.MarkPublic(r.plaintext.String())
+	r.PublicWords = map[string]bool{}
+	for _, word := range alphanumeric().FindAllString(r.plaintext.String(), -1) {
+		r.PublicWords[word] = true
+	}
 	r.readContents()
 	r.readFirewall()
 	r.findUnpackaged()

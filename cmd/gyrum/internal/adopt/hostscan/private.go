@@ -21,11 +21,16 @@ var (
 
 // IsPrivate reports whether a file of a copy may hold a secret, because other users cannot read it.
 func (s State) IsPrivate(path string, machine func(string) Entry) bool {
+	return s.IsClosed(path, machine) && !readable().MatchString(path)
+}
+
+// IsClosed reports whether other users cannot read a file of a copy, which is not one of /etc/skel.
+func (s State) IsClosed(path string, machine func(string) Entry) bool {
 	const read, search = 4, 1
 	othersMay := func(path string, permission byte) bool {
 		digit := cmp.Or(s.At(path, machine).Mode, "0000")[3] - '0'
 		return digit&permission != 0
 	}
 	closed := !othersMay(path, read) || slices.ContainsFunc(Parents(path), func(dir string) bool { return !othersMay(dir, search) })
-	return closed && !readable().MatchString(path) && s.Files[path].Digest != machine("/etc/skel/"+filepath.Base(path)).Digest
+	return closed && s.Files[path].Digest != machine("/etc/skel/"+filepath.Base(path)).Digest
 }
