@@ -51,7 +51,7 @@ func (r *Reader) expand(ctx context.Context, res *drift.Resource, text, fallback
 		}
 	}
 	if err == nil && res.Traits().Render != drift.RenderEntry { // a setting escapes its value itself
-		err = r.refuseUnescaped(res, text, values)
+		err = refuseUnescaped(r, res, text, values)
 	}
 	if !r.withheld.AnyOf(res) {
 		return expanded, err
@@ -95,12 +95,12 @@ func (r *Reader) expandSecret(ctx context.Context, res *drift.Resource) (string,
 	if err != nil {
 		return "", fault.New(fault.SecretUnresolved, "in %s, %w; correct that text, or the field secrets", ref, err)
 	}
-	return text, r.refuseUnescaped(res, string(template.Bytes()), values)
+	return text, refuseUnescaped(r, res, string(template.Bytes()), values)
 }
 
 // refuseUnescaped returns an error if a text would put a secret into a file whose syntax it breaks.
 // A value that the file already has stays accepted, because a service may depend on how it is read.
-func (r *Reader) refuseUnescaped(res *drift.Resource, text string, values map[string]string) error {
+func refuseUnescaped(r *Reader, res *drift.Resource, text string, values map[string]string) error {
 	names := placeholder.Broken(pathOf(res), text, values)
 	if len(names) == 0 || r.cfg.Undoing {
 		return nil
@@ -109,8 +109,9 @@ func (r *Reader) refuseUnescaped(res *drift.Resource, text string, values map[st
 	present, _ := r.tree.Read(pathOf(res), placeholder.MaxExpanded) // a missing file has no value
 	for _, name := range names {
 		if !strings.Contains(string(present), values[name]) {
-			return fault.New(fault.SecretUnresolved, "the secret %s has a character that breaks the syntax of this file; "+
-				"add a filter from docs/reference/values.md, such as json or shell, or write ${secret:%[1]s|raw}", name)
+			return fault.New(fault.SecretUnresolved, "the secret %s has a character that breaks the syntax of "+
+				"this file; add a filter from docs/reference/values.md, such as json or shell, "+
+				"or write ${secret:%[1]s|raw}", name)
 		}
 	}
 	return nil

@@ -34,7 +34,8 @@ func (o *Options) exposing(steps []*Step) map[*Step]exposure.Objection {
 	for _, s := range steps {
 		if s.Acts() && !isGenerated(&s.Resource) {
 			judged = append(judged, s)
-			actions = append(actions, exposure.Action{Resource: &s.Resource, Verb: s.Decision.Verb, Params: s.Decision.Params})
+			d := s.Decision
+			actions = append(actions, exposure.Action{Resource: &s.Resource, Verb: d.Verb, Params: d.Params})
 		}
 	}
 	if o.Exposure == nil || len(actions) == 0 {

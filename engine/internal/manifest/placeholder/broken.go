@@ -16,7 +16,7 @@ var (
 	// multiline matches what may begin a text of several lines, in which other rules hold.
 	multiline = lazy.Regexp(`(?m)<<|"""|'''|:\s+[|>][-+]?\s*$`)
 	// escapes matches the characters that a stored value has already escaped.
-	escapes = lazy.Regexp(`\\.|''`)
+	escapes   = lazy.Regexp(`\\.|''`)
 	expansion = lazy.Regexp("`|\\$[\\w({@*#?$!-]")
 )
 

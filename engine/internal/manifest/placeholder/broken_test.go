@@ -37,8 +37,9 @@ func TestBroken(t *testing.T) {
 
 // The values form no command that exists, and no redirection.
 func TestAValueIsBrokenIfTheShellChangesIt(t *testing.T) {
+	passwords := []string{"Summer-2024!+/=", "a$b", "a$", "a%b", "a#b", `a"b`, "it's", "a;7", "a&7", "a(7", "a`7"}
 	for _, quote := range []string{"", `"`, "'"} {
-		for _, value := range []string{"Summer-2024!+/=", "a$b", "a$", "a%b", "a#b", `a"b`, "it's", "a;7", "a&7", "a(7", "a`7"} {
+		for _, value := range passwords {
 			text := "printf %s " + quote + "${secret:db}" + quote
 			values := map[string]string{"db": value}
 			printed, _ := exec.Command("sh", "-c", strings.Replace(text, "${secret:db}", value, 1)).Output()
