@@ -21,7 +21,7 @@ values:
 func (h resticHost) hasBackupProblem(code, text string) {
 	h.t.Helper()
 	h.warns(map[string]string{backupTimer: code})
-	h.exits(2, h.Try("gyrum check --catalog /c"), text)
+	h.exits(2, h.Try("gyrum check --save --catalog /c"), text)
 	h.exits(2, h.Try("gyrum status"), text)
 }
 
@@ -52,7 +52,8 @@ func (h resticHost) reportsAMissedServer() {
 	h.hasBackupProblem("not-backed-up", "no backup has the stopped database in /var/lib/mysql")
 
 	h.declareWithDumps("accept_no_dumps: [mariadb]", "")
-	h.convergeWithoutWarnings()
+	h.converge()
+	h.warns(nil)
 }
 
 func (h resticHost) reportsAStoppedCluster() {

@@ -15,7 +15,7 @@ func bootWithDatabases(t *testing.T) resticHost {
 	registry := realhost.NewRegistry(t)
 	options := realhost.DockerOptions(t, realhost.DebianCompose, realhost.NewNetwork(t), registry)
 	options.Recipe.Installed = append(options.Recipe.Installed,
-		"restic", "jq", "ca-certificates", "postgresql", "mariadb-server", "redis-server")
+		"restic", "jq", "sqlite3", "ca-certificates", "postgresql", "mariadb-server", "redis-server")
 	options.Recipe.Archive = options.Recipe.Installed
 	h := resticHost{bootWithEmptyCatalog(t, "t", options)}
 	h.pushDatabaseImages(registry)

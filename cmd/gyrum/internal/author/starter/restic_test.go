@@ -28,7 +28,7 @@ func newBackupHost(t *testing.T, snapshots string) backupHost {
 	}
 	h := backupHost{t: t, dir: t.TempDir()}
 	h.install("library/host-roles/restic/files")
-	for _, program := range strings.Fields("restic systemctl sync getent chown pidof docker findmnt pg_lsclusters") {
+	for _, program := range strings.Fields("restic systemctl sync getent chown pidof docker findmnt pg_lsclusters pgrep") {
 		h.put(program, standIn)
 	}
 	h.put("getfacl", standIn)
