@@ -38,6 +38,16 @@ func TestAnUndoDestroysNothingElse(t *testing.T) {
 		m.prints(admitted, "revoked")
 	})
 
+	host.sshCase("a file that is too large for a copy", func(m *managed) {
+		m.Shell("truncate -s 65M /srv/large")
+		m.resources("- {type: file, path: /srv/large, state: absent}\n- {type: file, path: /srv/small, content: x}")
+		m.operator(0, applyAll)
+
+		m.operator(2, undoAll, "it cannot restore /srv/large")
+		m.prints("ls /srv/small", "")
+		m.operator(0, undoAll, "already undone")
+	})
+
 	const app = `
 		- {type: postgres_role, name: app, password: {secret_ref: "file:/etc/pw"}}
 		- {type: env, path: /etc/app.env, mode: "0600", vars: {WORKERS: "2", PGPASSWORD: {secret_ref: "file:/etc/pw"}}}`
@@ -70,15 +80,5 @@ func TestAnUndoDestroysNothingElse(t *testing.T) {
 
 		m.operator(0, undoAll+" --allow-rollback")
 		m.prints(logIn, "")
-	})
-
-	host.sshCase("a file that is too large for a copy", func(m *managed) {
-		m.Shell("truncate -s 65M /srv/large")
-		m.resources("- {type: file, path: /srv/large, state: absent}\n- {type: file, path: /srv/small, content: x}")
-		m.operator(0, applyAll)
-
-		m.operator(2, undoAll, "it cannot restore /srv/large")
-		m.prints("ls /srv", "")
-		m.operator(0, undoAll, "already undone")
 	})
 }

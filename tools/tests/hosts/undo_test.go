@@ -232,7 +232,7 @@ func TestAnUndoTellsWhatStays(t *testing.T) {
 		- {type: command, id: "command:once", run: "touch /srv/made", creates: /srv/made}
 		- {type: symlink, path: /etc/link, target: elsewhere, force: true}
 		- {type: symlink, path: /srv/closed/link, target: elsewhere}
-		- {type: directory, path: /srv/clean, only_declared: true}
+		- {type: directory, path: /srv/clean, mode: "0700", only_declared: true}
 	`)
 	stays := []string{"user ann: the old password", "group crew: who was in it", "user gone: gyrum does not recreate a removed user", "package with-conf: its old configuration files",
 		"file /srv/closed/link: ", "command:once: gyrum does not know"}

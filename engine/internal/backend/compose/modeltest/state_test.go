@@ -36,6 +36,7 @@ type shop struct {
 	web, db, job docker.Container
 	more         []docker.Container
 	fields       string
+	isUndo       bool
 	programs
 }
 
@@ -73,6 +74,7 @@ func (s *shop) open() (*host.Reader, *host.Writer) {
 	s.daemon.Set(slices.DeleteFunc(append([]docker.Container{s.web, s.db, s.job}, s.more...), func(c docker.Container) bool { return c.ID == "" })...)
 	read, write := s.Configs()
 	read.Docker = s.daemon.Reader
+	read.Undoing = s.isUndo
 	write.Commands = &s.programs
 	r := host.NewReader(read, []drift.Resource{
 		{Type: "compose", ID: shopID, Declared: []byte(`{"path":"/opt/shop",` + s.fields + `}`)},
