@@ -123,7 +123,7 @@ func TestRecoverAComposeProject(t *testing.T) {
 	server := bootServer(realhost.DebianCompose)
 	server.Write("/opt/shop/compose.yaml", shopWithDatabases)
 	server.Shell(`cd /opt/shop; mkdir uploads html; echo photo >uploads/a; echo one >html/index.html
-		printf 'SQLite\0' >app.db; echo DB_PASSWORD=Hn52pQx8Lr3Vw7Tc >.env; docker-compose up -d`)
+		printf 'SQLite\0' >app.db; echo DB_PASSWORD=Hn52pQx8Lr3Vw7Tc >.env; chmod 600 .env; docker-compose up -d`)
 	server.await(fromShop + "cgi-bin/rows")
 	if server.Shell("docker ps -qf name=shop_db_1") != "" { // Compose 1
 		guide = regexp.MustCompile(`shop-(\w+)-1`).ReplaceAll(guide, []byte("shop_${1}_1"))
