@@ -80,8 +80,10 @@ func TestRunningAnsibleGivesRolesForTheSameHost(t *testing.T) {
 	before := state(fresh)
 	fresh.Shell(`systemd-run --unit=job sh -c 'test -e /gyrum-rehearsal && head -c 8 /dev/urandom >/srv/job; sleep infinity'`)
 	checkRoles(fresh)
-	fresh.Shell("systemctl stop job; ! grep /srv/job /root/output")                                     // the copies do not run the machine's jobs
-	fresh.fileContains("/root/site/host-roles/app.yaml", "/srv/app/seeded, content: first, once: true") // a configured host skips the task
+	fresh.Shell("systemctl stop job; ! grep /srv/job /root/output") // the copies do not run the machine's jobs
+	// A configured host skips this task. Its file is private, because it is in a private home.
+	fresh.fileContains("/root/site/host-roles/app.yaml", `secrets/seeded"} once: true`)
+	fresh.fileContains("/etc/gyrum/secrets/seeded", "first")
 	fresh.migrate("partly", 2, "delegated to lb, so it was not run task: Drain", "only package sources task: Call an API", "task: Invisible",
 		"/srv/shared: different ACLs, capabilities or extended attributes task: Grant access (partly.yml:9)",
 		"would reveal a vault value task: Secret name", "/srv/seed: generated with different content")
