@@ -6,6 +6,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"sync"
 
 	"gyrum.ai/engine/doctor"
 	"gyrum.ai/engine/drift"
@@ -20,8 +21,7 @@ import (
 // none, because its backup is not yet as declared.
 func (e *Engine) backupWarnings(ctx context.Context, s *plan.Step) (all []drift.Reason) {
 	isLast := len(e.target.Resources) > 0 && s.Resource.ID == e.target.Resources[len(e.target.Resources)-1].ID
-	isRunningHost := e.config.Machine == nil && !e.config.Image
-	if !isRunningHost || s.Acts() || !(isLast || timerOf(&s.Resource) != "") {
+	if !e.isRunningHost() || s.Acts() || !(isLast || timerOf(&s.Resource) != "") {
 		return nil
 	}
 
@@ -43,6 +43,40 @@ func (e *Engine) backupWarnings(ctx context.Context, s *plan.Step) (all []drift.
 		all = append(all, e.missedDatabases(declared)...)
 	}
 	return all
+}
+
+func (e *Engine) isRunningHost() bool { return e.config.Machine == nil && !e.config.Image && e.tape == nil }
+
+// jobKey is the key of a function in a context that returns the answer of doctor.FailedJob.
+type jobKey struct{ timer string }
+
+// withBackupJobs asks for the results of the backups while a check observes the resources, so that
+// the check does not wait for systemd and its journal afterwards. stop ends the queries.
+func (e *Engine) withBackupJobs(ctx context.Context) (_ context.Context, stop func()) {
+	if !e.isRunningHost() || e.config.Partial {
+		return ctx, func() {}
+	}
+
+	var queries sync.WaitGroup
+	asking, cancel := context.WithCancel(ctx)
+	for _, backup := range e.declared.Backups() {
+		for _, id := range e.backupTimers(backup.Role) {
+			r, _ := e.Resource(id)
+			key := jobKey{timerOf(&r)}
+			if ctx.Value(key) != nil {
+				continue
+			}
+
+			answer := sync.OnceValues(func() (string, error) { return doctor.FailedJob(asking, key.timer) })
+			queries.Go(func() { _, _ = answer() })
+			ctx = context.WithValue(ctx, key, answer)
+		}
+	}
+
+	return ctx, func() {
+		cancel()
+		queries.Wait()
+	}
 }
 
 // timerOf returns the name of a timer that is declared to run, and else "".
@@ -84,7 +118,12 @@ func (e *Engine) backupTimers(role string) []string {
 
 // failedBackup returns the problem of a timer whose job has failed.
 func failedBackup(ctx context.Context, timer string) []drift.Reason {
-	job, err := doctor.FailedJob(ctx, timer)
+	answer, isAsked := ctx.Value(jobKey{timer}).(func() (string, error))
+	if !isAsked {
+		answer = func() (string, error) { return doctor.FailedJob(ctx, timer) }
+	}
+
+	job, err := answer()
 	if err != nil {
 		text := "it is unknown whether the last backup has succeeded: " + err.Error()
 		return []drift.Reason{{Code: problem.Uncertain, Text: text}}

@@ -34,6 +34,10 @@ func (e *Engine) Check(ctx context.Context, o CheckOptions) (*drift.Report, erro
 	if e.patch != nil {
 		return e.checkPatch(ctx)
 	}
+
+	ctx, stop := e.withBackupJobs(ctx)
+	defer stop()
+
 	p, err := e.plan(ctx, e.planOptions(ctx, o))
 	if err != nil {
 		return nil, err

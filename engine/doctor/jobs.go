@@ -106,11 +106,21 @@ func FailedJob(ctx context.Context, timer string) (string, error) {
 		return "", nil
 	}
 
-	histories, err := unitlog.Histories(ctx, job.ID)
-	if err != nil || lastFailure(histories[job.ID]) == "" {
+	runs, err := runsOf(ctx, job)
+	if err != nil || lastFailure(runs) == "" {
 		return "", err
 	}
 	return job.ID, nil
+}
+
+// runsOf returns the latest runs of a job.
+func runsOf(ctx context.Context, job systemd.Properties) (verdict.History, error) {
+	if job.InactiveExit == 0 {
+		return unitlog.Earlier(ctx, job.ID)
+	}
+
+	histories, err := unitlog.Histories(ctx, job.ID)
+	return histories[job.ID], err
 }
 
 // disabled finds a timer that runs only until the next reboot.

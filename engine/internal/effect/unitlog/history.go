@@ -57,6 +57,13 @@ func Histories(ctx context.Context, names ...string) (map[string]verdict.History
 	return histories, nil
 }
 
+// Earlier returns the latest runs of a unit that has not run since the boot. Unlike Histories, it
+// need not wait for journald.
+func Earlier(ctx context.Context, name string) (verdict.History, error) {
+	journal, err := readEvents(ctx, name)
+	return parseHistory(journal), err
+}
+
 // Span is the time from the beginning of a change until the end of its undo.
 type Span struct{ From, To time.Time }
 
