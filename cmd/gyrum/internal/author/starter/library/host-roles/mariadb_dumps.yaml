@@ -4,7 +4,8 @@ description: Dumps of an adopted MariaDB for the role restic, and their loading 
 values:
   # Where the dumps go. Each backup of the role restic makes new ones. Only root may be able to write to the directory.
   backup_directory: /var/backups/mariadb-dumps
-  # Older dumps than this are deleted. If a backup fails, the newest dump of each database stays.
+  # Older dumps than this are deleted, and younger ones too if the disk is nearly full.
+  # If a backup fails, the newest dump of each database stays.
   keep_days: 14
 constraints:
   backup_directory: {kind: absolute_path}

@@ -16,7 +16,8 @@ values:
   backup_directory: /var/backups/postgresql-dumps
   # When they are made, as in systemd's OnCalendar.
   backup_at: "02:30"
-  # Older dumps than this are deleted. If a backup fails, the newest dump of each database stays.
+  # Older dumps than this are deleted, and younger ones too if the disk is nearly full.
+  # If a backup fails, the newest dump of each database stays.
   keep_days: 14
 constraints:
   users: {keys: {kind: line, max_length: 63, except: [postgres], message: The role would take the rights of a superuser from postgres.}}

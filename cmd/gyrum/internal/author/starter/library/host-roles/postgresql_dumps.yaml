@@ -5,7 +5,8 @@ values:
   # Where the dumps go. Each backup of the role restic makes new ones.
   # The user postgres must be able to write to the directory.
   backup_directory: /var/backups/postgresql-dumps
-  # Older dumps than this are deleted. If a backup fails, the newest dump of each database stays.
+  # Older dumps than this are deleted, and younger ones too if the disk is nearly full.
+  # If a backup fails, the newest dump of each database stays.
   keep_days: 14
 constraints:
   backup_directory: {kind: absolute_path}
