@@ -3,6 +3,8 @@ package compose
 import (
 	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"maps"
 	"slices"
 )
@@ -37,7 +39,7 @@ func (c *change) buildsOf(service string, now serviceRecord, inputs map[string]V
 }
 
 // build gives some services the images of their present files.
-func (c *change) build(ctx context.Context, services []string) error {
+func (c *change) build(ctx context.Context, services []string) (err error) {
 	var missing []string
 	for _, name := range services {
 		isRestored, err := c.restoreBuild(ctx, name)
@@ -48,7 +50,48 @@ func (c *change) build(ctx context.Context, services []string) error {
 			missing = append(missing, name)
 		}
 	}
+
+	var kept []string
+	defer func() { err = errors.Join(err, c.releaseImages(context.WithoutCancel(ctx), kept)) }()
+	for _, name := range missing {
+		tag := c.lastImage(name).Image
+		isKept, err := c.keepImage(ctx, tag, len(kept))
+		if err != nil {
+			return err
+		}
+		if isKept {
+			kept = append(kept, tag)
+		}
+	}
 	return c.forServices(ctx, missing, "build")
+}
+
+// keeper returns the name that holds the image with some number during a build.
+func (c *change) keeper(number int) string { return fmt.Sprintf("gyrum-kept:_%s-%d", c.name, number) }
+
+// keepImage gives the image under a tag a second name, and reports whether it needed one. In the
+// containerd store of Docker 26, a build deletes the image that loses its last name.
+func (c *change) keepImage(ctx context.Context, tag string, number int) (bool, error) {
+	if tag == "" {
+		return false, nil
+	}
+	old, err := c.image(ctx, tag)
+	if err != nil || !old.isInContainerdStore() {
+		return false, err
+	}
+	return true, c.docker(ctx, "tag", "--", old.ID, c.keeper(number))
+}
+
+// releaseImages removes those second names. An image whose name moves to another one stays on the
+// host until it is pruned.
+func (c *change) releaseImages(ctx context.Context, tags []string) (err error) {
+	for number, tag := range tags {
+		err = cmp.Or(err, c.docker(ctx, "tag", "--", tag, c.keeper(number)))
+		if err == nil {
+			err = c.docker(ctx, "rmi", "--", c.keeper(number))
+		}
+	}
+	return err
 }
 
 // restoreBuild points a service's tag at the last image that was built from the files that an undo
