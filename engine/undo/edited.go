@@ -113,7 +113,8 @@ func (h history) hasOtherAttributes() bool {
 		return slices.ContainsFunc(h, func(t *thing) bool { return matches(t.resource()) })
 	}
 	if now.Kind == fsys.KindSymlink && first.content {
-		return now.Target != was.Target && !declares(func(r *drift.Resource) bool { return r.LinkTarget() == now.Target })
+		hasTarget := func(r *drift.Resource) bool { return r.LinkTarget() == now.Target }
+		return now.Target != was.Target && !declares(hasTarget)
 	}
 	if !now.Exists || now.Kind != was.Kind || now.Kind == fsys.KindSymlink {
 		return false

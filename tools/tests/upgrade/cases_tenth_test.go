@@ -20,7 +20,7 @@ var tenthCases = map[string]string{
 		grep "restores the file:$PWD/env with which systemd_unit:site-attempts.service has failed" said
 		grep "to go back before that failure, run gyrum undo $first" said
 		grep -x WORD=second env
-		exits 1 gyrum undo last --auto-confirm --catalog catalog --state-dir $PWD/bare
+		exits 2 gyrum undo last --auto-confirm --catalog catalog --state-dir $PWD/bare
 		grep -x WORD=first env`,
 	// An undo has followed the apply, so only the record shows that something is left to confirm.
 	"revoked": `cp units/* /etc/systemd/system

@@ -54,7 +54,8 @@ func (r *run) undo(ctx context.Context) error {
 			r.noteEach("the undo restores", result.Returning)
 		}
 		if r.isOfPerson() && len(result.Unrestored) > 0 {
-			r.outcome.Unrestored = "the undo is incomplete, because it cannot restore " + text.SomeNames(result.Unrestored)
+			files := text.SomeNames(result.Unrestored)
+			r.outcome.Unrestored = "the undo is incomplete, because it cannot restore " + files
 		} else if r.attended && len(result.Impossible) > 0 {
 			r.ifIdle = fmt.Errorf("nothing was restored: what run %s changed either cannot be undone or is already as before", id)
 		}
