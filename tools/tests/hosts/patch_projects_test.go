@@ -158,7 +158,7 @@ func TestProjectsKeepTheirImagesAndFiles(t *testing.T) {
 	m.Shell("echo '# edited' >>/opt/store/compose.yaml")
 	m.inCatalog(0, patch, "is held back: its project is not as declared")
 	m.Shell("sed -i /edited/d /opt/store/compose.yaml; docker image prune --all --force")
-	m.inCatalog(0, "undo last --project wiki --auto-confirm")
+	m.inCatalog(0, "undo last --project wiki --auto-confirm --allow-rollback")
 	holds(m.serves(wiki, "", "1"), m.serves(shop, "", "2"))
 
 	// Without a policy, a local patch also prints the undo of only the project that has failed.
