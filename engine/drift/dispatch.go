@@ -235,6 +235,11 @@ func (r *Resource) Field(name string) []byte {
 // Enables reports whether the engine interprets a boolean field, and the resource sets it.
 func (r *Resource) Enables(field string) bool { return string(r.Field(field)) == "true" }
 
+// IsOnHold reports whether a package is declared with hold: true.
+func (r *Resource) IsOnHold() bool {
+	return r.CustomTraits == nil && string(r.member("hold")) == "true"
+}
+
 // LinkTarget returns the target of the symlink that the resource declares, or "".
 func (r *Resource) LinkTarget() string {
 	if !r.Traits().Reads("target") {

@@ -13,7 +13,7 @@ func declaresVersion(res *drift.Resource) bool {
 
 // upgradedUnattended reports whether a package is about to get a declared version that nothing keeps unattended-upgrades from replacing.
 func (r *Reader) upgradedUnattended(ctx context.Context, res *drift.Resource, s PackageState) (bool, error) {
-	if !declaresVersion(res) || s.Version == res.Text("version") || res.Enables("hold") || res.Text("state") == absent {
+	if !declaresVersion(res) || s.Version == res.Text("version") || res.IsOnHold() || res.Text("state") == absent {
 		return false, nil
 	}
 	upgrader, err := r.cfg.Packages.Package(ctx, "unattended-upgrades")
@@ -35,7 +35,7 @@ func (r *Reader) snapWarning(res *drift.Resource, s PackageState) string {
 		}
 	case stub && !hasSnap():
 		return "the package only installs a snap, and the snap " + snap + " is missing; run snap install " + snap
-	case stub && (declaresVersion(res) || res.Enables("hold")):
+	case stub && (declaresVersion(res) || res.IsOnHold()):
 		return "the package only installs the snap " + snap + ", to which version and hold do not apply; see snap refresh --hold"
 	}
 	return ""

@@ -122,7 +122,7 @@ func Kept(r *drift.Resource) string {
 		return "declared as a .deb file"
 	case r.Text("version") != "" && r.Text("version") != "present":
 		return "declared with version " + r.Text("version")
-	case string(r.Field("hold")) == "true":
+	case r.IsOnHold():
 		return "declared on hold"
 	}
 	return ""
