@@ -113,6 +113,7 @@ func TestAdoptedRolesAreRightOnTheSecondDay(t *testing.T) {
 	listed := m.operator(0, "mkdir ~/new; cd ~/new; gyrum ssh adopt root@old", "this machine is in sync with the new roles")
 	m.operator(0, "cat ~/new/host-roles/*.yaml", "user:greeter:", "question: postfix/mailname")
 	t.Log(listed)
+	m.operator(0, "cd ~/new; gyrum ssh adopt old --plain file:/opt/greeter/greeter file:/opt/report/report.sh")
 	m.operator(0, "cd ~/new; gyrum lint")
 	m.operator(0, "cd ~/new; gyrum ssh adopt old --machine >/dev/null; cat hosts/old.yaml", "codename: bookworm")
 	m.operator(0, "cd ~/new; gyrum ssh check old")

@@ -71,6 +71,17 @@ func TestAdoptEncryptsPrivateFiles(t *testing.T) {
 	m.prints("cd /etc/site; grep -rl Second7Zq4Wm9Xb . | sort | xargs", "./mail.env ./public.conf ./settings")
 	m.prints("tail -n 2 /etc/site/mail.env", "IMAP_LOGIN=support@example.org:Wanderlust\nIMAP_FOLDER=kettle")
 
+	// A scheduled check compares them without a key.
+	const settings = "check_schedule: daily\nfail_on_problems: false" // the clock is not synchronized
+	m.operator(0, in+"echo '"+settings+"' >>catalog.yaml; gyrum ssh apply --auto-confirm")
+	m.scheduledCheck()
+	m.operator(0, in+"gyrum ssh status", "in sync")
+	m.Shell("sed -i s/kettle/kettle2/ /etc/site/mail.env")
+	m.scheduledCheck()
+	m.operator(2, in+"gyrum ssh status", "/etc/site/mail.env")
+	m.operator(0, in+"gyrum ssh apply --auto-confirm")
+	m.prints("grep -rlsF -D skip -e Wanderlust -e Second7Zq4Wm9Xb /var/lib/gyrum", "")
+
 	// The command works as it is printed, and the placeholders stay.
 	m.operator(0, "cd; "+plain, "this machine is in sync")
 	m.operator(0, in+"gyrum lint && gyrum ssh check && grep -rh '' host-roles/*/files", "workers 4",

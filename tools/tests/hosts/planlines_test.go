@@ -57,7 +57,8 @@ func TestATerminalShowsTheCatalogsOldLines(t *testing.T) {
 	// Of a file that is adopted as text, the catalog has the text too, but not a secret that adopt has taken out.
 	m.Shell(`umask 027; echo 'retention 5d' >/etc/adopted; printf 'user app\npassword = CANARY4-long\n' >/etc/login`)
 	m.operator(0, `cp -r /c ~/s; cd ~/s; gyrum ssh adopt t --plain file:/etc/adopted file:/etc/login
-		sed -i 's/5d/9d/; /secrets:/,$d' host-roles/system.yaml; echo 'user other' >host-roles/system/files/login`)
+		sed -i 's/5d/9d/; /secrets:/,$d' host-roles/system.yaml host-roles/system/files/adopted
+		echo 'user other' >host-roles/system/files/login`)
 	keeps("CANARY", m.operator(2, "cd ~/s; "+atTerminal("gyrum ssh check"), "retention 5d", "/etc/login"))
 }
 

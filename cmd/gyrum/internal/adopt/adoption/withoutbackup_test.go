@@ -9,8 +9,8 @@ import (
 
 	"gyrum.ai/cmd/gyrum/internal/adopt/hostscan"
 	"gyrum.ai/engine/adopt"
-	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/backups"
 )
 
 func TestAFileThatIsWrittenOnceBecomesData(t *testing.T) {
@@ -62,7 +62,7 @@ func TestAFileThatIsWrittenOnceBecomesData(t *testing.T) {
 func TestABackupCoversAListedFile(t *testing.T) {
 	dir := t.TempDir()
 	file := adopt.Omission{What: dir + "/app.db", Reason: adopt.Data, Directory: dir + "/app.db"}
-	if lacksBackup(file, hostscan.NewBackups([]catalog.Backup{{Paths: []string{dir}}}), nil) {
+	if lacksBackup(file, backups.Cover("", []backups.Declared{{Paths: []string{dir}}}), nil) {
 		t.Error("it still lacks a backup")
 	}
 }
