@@ -72,30 +72,32 @@ func (r *Reader) secretContent(ctx context.Context, res *drift.Resource) (secret
 		return r.withheld.Value(ctx, place, res.Secrets["content"], true)
 	}
 
-	expanded, unresolved := r.expandSecret(ctx, res)
-	text, err := r.withheld.Text(ctx, place, expanded, unresolved)
+	var values map[string]string
+	var expanded string
+	template, err := r.cfg.Secrets.Resolve(ctx, res.Secrets["content"])
+	if err == nil {
+		values, err = r.secretValues(ctx, res)
+	}
+	if err == nil {
+		expanded, err = expandSecret(res.Secrets["content"].String(), template, values)
+	}
+	if err == nil {
+		err = refuseUnescaped(r, res, string(template.Bytes()), values)
+	}
+
+	text, err := r.withheld.Text(ctx, place, expanded, err)
 	value := secret.NewValue([]byte(text))
 	r.known.Add(value)
 	return value, err
 }
 
-// expandSecret returns the text of a secret template with its secrets.
-func (r *Reader) expandSecret(ctx context.Context, res *drift.Resource) (string, error) {
-	ref := res.Secrets["content"]
-	template, err := r.cfg.Secrets.Resolve(ctx, ref)
-	if err != nil {
-		return "", err
-	}
-	values, err := r.secretValues(ctx, res)
-	if err != nil {
-		return "", err
-	}
-
+// expandSecret returns the text of the secret template with some name, with its secrets.
+func expandSecret(name string, template secret.Value, values map[string]string) (string, error) {
 	text, err := placeholder.Expand(string(template.Bytes()), values, "")
 	if err != nil {
-		return "", fault.New(fault.SecretUnresolved, "in %s, %w; correct that text, or the field secrets", ref, err)
+		return "", fault.New(fault.SecretUnresolved, "in %s, %w; correct that text, or the field secrets", name, err)
 	}
-	return text, refuseUnescaped(r, res, string(template.Bytes()), values)
+	return text, nil
 }
 
 // refuseUnescaped returns an error if a text would put a secret into a file whose syntax it breaks.
