@@ -206,5 +206,9 @@ func (p *recoveryPage) addsDumps() {
 accepted_differences: {"data:/srv/repo": the packages of the test host, "data:/c": its empty catalog}
 `)
 	laptop.Shell("ssh root@web-1 docker volume prune --force")
-	laptop.lacksWarnings(p.run())
+
+	// The backup without dumps has failed, which is a problem until the next line of the guide.
+	output := p.run("gyrum ssh apply web-1", "gyrum ssh apply --auto-confirm web-1 || test $? = 2")
+	laptop.mentionsAll(output, "problem:backup-failed", "web-1 has 1 problem")
+	laptop.lacksWarnings(laptop.inCatalog(0, "ssh check web-1"))
 }
