@@ -99,6 +99,9 @@ func (h *host) isUnrepaired() bool {
 	}
 
 	for _, f := range h.unwell {
+		if f.Unchanged { // a refused change has broken nothing
+			continue
+		}
 		for id := range h.planned.Changes {
 			isSubject := func(found verdict.Finding) bool { return found.Resource == id || found.Subject == id }
 			if f.Touches(id) || slices.ContainsFunc(f.Findings, isSubject) {
