@@ -176,6 +176,9 @@ func secretFile(name string) (string, error) {
 	return path.Clean(file), nil
 }
 
+var errWholeFile = errors.New("it is a key or a whole file, and not a password; change it with gyrum secret edit, " +
+	"or delete the .age file first if a password is to replace all of it")
+
 func (p *program) setSecret(cmd *cobra.Command, f *secretFlags, name string, value func() ([]byte, error)) error {
 	_, err := p.editSecrets(cmd, f, []string{name}, func(v *secrets.Vault, file string) (bool, error) {
 		if path.Ext(file) != ".age" && len(v.Users(file)) == 0 { // it could be a manifest
@@ -185,7 +188,7 @@ func (p *program) setSecret(cmd *cobra.Command, f *secretFlags, name string, val
 			return false, errors.New("the secret exists; replace it with --force")
 		}
 		if cmd.Name() == "generate" && v.IsWholeFile(file) {
-			return false, errors.New("it is a key or a whole file, and not a password; change it with gyrum secret edit or gyrum secret set")
+			return false, errWholeFile
 		}
 		if namesake := v.Namesake(file); namesake != "" && len(v.Users(file)) == 0 {
 			v.Notes = append(v.Notes, "no host uses "+file+"; "+namesake)
@@ -193,6 +196,9 @@ func (p *program) setSecret(cmd *cobra.Command, f *secretFlags, name string, val
 		raw, err := value()
 		if err != nil {
 			return false, err
+		}
+		if v.IsPassword(file, raw) && v.IsWholeFile(file) {
+			return false, errWholeFile
 		}
 		if !f.notAHash {
 			if err := v.CheckHash(file, raw); err != nil {

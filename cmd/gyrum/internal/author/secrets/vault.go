@@ -231,12 +231,29 @@ func hasSameShape(old, value string) bool {
 	return len(old) == len(value) && longHex().MatchString(old) == longHex().MatchString(value)
 }
 
-// IsWholeFile reports whether a secret is known to have several lines or a placeholder, or to be
-// binary, so that no password can take its place.
+// IsWholeFile reports whether a secret is known to be a key or the text of a file, so that no
+// password can take its place.
 func (v *Vault) IsWholeFile(file string) bool {
 	old, err := v.Value(file)
-	text := strings.TrimSpace(string(old))
-	return err == nil && (!utf8.Valid(old) || strings.ContainsAny(text, "\n\x00") || strings.Contains(text, "${secret:"))
+	return err == nil && !v.IsPassword(file, old)
+}
+
+// syntax matches what a line of configuration has, unlike a token. Base64 ends in equals signs.
+var syntax = lazy.Regexp(`[\s:"'<{]|=[^=]`)
+
+// IsPassword reports whether a value of a secret is one line without a placeholder. In a host's
+// directory, where adopt keeps private files, the content of a file must also be a single word.
+func (v *Vault) IsPassword(file string, value []byte) bool {
+	text := strings.TrimSpace(string(value))
+	if !utf8.Valid(value) || strings.ContainsAny(text, "\n\x00") || strings.Contains(text, "${secret:") {
+		return false
+	}
+
+	isContent := slices.ContainsFunc(v.resources, func(r drift.Resource) bool {
+		return path.Clean(r.Secrets["content"].Name) == file
+	})
+	isOfHost := path.Dir(path.Dir(file)) == Dir
+	return !isContent || !isOfHost || !syntax().MatchString(text)
 }
 
 func (v *Vault) put(file string, value []byte) error {
