@@ -341,12 +341,22 @@ func (r *Reader) content(ctx context.Context, res *drift.Resource) ([]byte, erro
 	return raw, nil
 }
 
-// resourceAt returns the id of the resource that owns a path, or "" if there is none.
+// resourceAt returns the id of the resource that owns a path, or "" if there is none. One that
+// declares the file itself precedes those that edit a part of it.
 func (w *Writer) resourceAt(p string) string {
-	if res := w.r.byPath[path.Clean(p)]; res != nil {
-		return res.ID
+	res := w.r.byPath[path.Clean(p)]
+	if res == nil {
+		return ""
 	}
-	return ""
+
+	if editsPart(res) {
+		for _, other := range w.r.ordered {
+			if !editsPart(other) && pathOf(other) == pathOf(res) {
+				return other.ID
+			}
+		}
+	}
+	return res.ID
 }
 
 // removerAt is like resourceAt for the removal of a path.

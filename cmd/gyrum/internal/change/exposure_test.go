@@ -194,6 +194,23 @@ func TestAnOpenSecretIsAProblemThatAnUndoMayRestore(t *testing.T) {
 	})
 }
 
+func TestAnUndoRestoresTheModeOfAFileWithAnEntry(t *testing.T) {
+	changetest.NeedRoot(t)
+	for _, entry := range []string{"line, path: /srv/public, LINE", "setting, path: /srv/public, ENTRY"} {
+		onMachine(t, func(b *bench) {
+			b.addPlaces()
+			before := b.describeSrv()["/srv/public"]
+			b.declareShort(`file, path: /srv/public, mode: "0600"; ` + entry)
+
+			run := b.do(apply()).want(drift.ExitOK).run()
+			b.do(undoOf(run)).want(drift.ExitOK)
+			if after := b.describeSrv()["/srv/public"]; after != before {
+				t.Errorf("%s: the file was %s, and is %s", entry, before, after)
+			}
+		})
+	}
+}
+
 func TestOnlyADefaultThatGyrumHasAppliedIsOrdinaryDrift(t *testing.T) {
 	onMachine(t, func(b *bench) {
 		b.addPlaces()

@@ -70,7 +70,8 @@ func (r *run) object(ctx context.Context, e *engine.Engine) error {
 func (r *run) objectToHarm(ctx context.Context, e *engine.Engine, actions func() []drift.Item) (objections []string) {
 	if len(r.reversal.Edited) > 0 {
 		r.Observer.List("The undo discards manual edits of:", r.reversal.Edited)
-		r.Observer.Note("to keep them, revert your commit in the catalog, and apply that with --keep-edits")
+		r.Observer.Note("to keep them, take them into the catalog with %s, declare the earlier state there, and apply",
+			advice.Command("adopt", "--drift"))
 		objections = append(objections, discardsEdit)
 	}
 
