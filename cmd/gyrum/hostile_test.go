@@ -84,7 +84,7 @@ func TestNothingThatIsReadControlsTheTerminal(t *testing.T) {
 	write(filepath.Join(catalog, "hosts/web.yaml"), "name: web\nroles: [site]\ndescription: "+quoted+"\n")
 	write(filepath.Join(catalog, "hosts", evil+".yaml"), "name: "+quoted+"\nroles: ["+quoted+"]\n"+quoted+": 1\n")
 	write(filepath.Join(catalog, "host-roles/site.yaml"), "role: site\nversion: 1\ndescription: "+quoted+"\nresources:\n"+
-		"  - {type: directory, path: "+here+", "+account+"}\n"+
+		"  - {type: directory, path: "+here+", mode: \"0700\", "+account+"}\n"+
 		"  - {type: file, path: "+here[:len(here)-1]+"/f\", content: "+quoted+", "+account+"}\n"+
 		"  - {type: env, path: "+here[:len(here)-1]+"/e\", vars: {A: "+quoted+"}, "+account+"}\n"+
 		"  - {type: symlink, path: "+here[:len(here)-1]+"/l\", target: "+quoted+", "+account+"}\n"+
