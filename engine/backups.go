@@ -45,7 +45,9 @@ func (e *Engine) backupWarnings(ctx context.Context, s *plan.Step) (all []drift.
 	return all
 }
 
-func (e *Engine) isRunningHost() bool { return e.config.Machine == nil && !e.config.Image && e.tape == nil }
+func (e *Engine) isRunningHost() bool {
+	return e.config.Machine == nil && !e.config.Image && e.tape == nil
+}
 
 // jobKey is the key of a function in a context that returns the answer of doctor.FailedJob.
 type jobKey struct{ timer string }
