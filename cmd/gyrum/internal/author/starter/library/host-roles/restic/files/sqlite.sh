@@ -119,14 +119,15 @@ copy_database() {
 
 # Usage: mount_copies WORK
 # It runs in restic's namespace, and lists the journals that restic must leave out. Through the
-# descriptor, a mount cannot follow a symlink that has taken the place of a database.
+# descriptor, a mount cannot follow a symlink that has taken the place of a database. Only the older
+# system call of mount accepts such a target.
 mount_copies() {
 	local copy file pattern LC_ALL=C
 	while IFS= read -r -d '' copy && IFS= read -r -d '' file; do
 		[ -f "$file" ] || continue
 		if {
 			[ "$(readlink /proc/self/fd/3 && echo .)" = "$file"$'\n.' ] &&
-				mount --no-canonicalize --bind "$copy" /proc/self/fd/3
+				LIBMOUNT_FORCE_MOUNT2=always mount --no-canonicalize --bind "$copy" /proc/self/fd/3
 		} 3<"$file"; then
 			pattern=$(printf %s "$file" | as_patterns | sed -z 's/\$/$$/g; s/\n/?/g')
 			printf '%s\n' "$pattern"-{wal,shm,journal}
