@@ -27,7 +27,7 @@ func (s serviceRecord) images() []namedImage {
 }
 
 // returnToEarlierImage notes the tag of a service for withOwnImages if an undo gives it an earlier
-// name again, and the host still has the image that it had then. services are all that the undo
+// name again, and the image that it had then is still available. services are all that the undo
 // recreates.
 func (c *change) returnToEarlierImage(ctx context.Context, service string, services []string) error {
 	name := c.resolved.Services[service].Image
@@ -49,6 +49,10 @@ func (c *change) returnToEarlierImage(ctx context.Context, service string, servi
 	}
 
 	old, err := c.image(ctx, id)
+	isDeleted := err == nil && old.ID == "" && tagged.isInContainerdStore() // a pull does that there
+	if isDeleted && c.pull(ctx, repositoryOf(name)+"@"+id, c.resolved.Services[service].Platform) == nil {
+		old, err = c.image(ctx, id)
+	}
 	if old.ID != "" {
 		c.sharedTags[name] = sharedTag{own: id, present: tagged.ID}
 	}
