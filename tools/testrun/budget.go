@@ -16,7 +16,7 @@ const (
 )
 
 // allBudget is for make test-all, which should take about an hour on 2 cores.
-const allBudget = 143 * time.Minute
+const allBudget = 150 * time.Minute
 
 // budget applies the budgets to the figures of all jobs that a landing can run.
 type budget struct {
