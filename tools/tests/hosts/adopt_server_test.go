@@ -66,7 +66,7 @@ var shopProbes = []struct{ ask, want, omitted string }{
 	{`cat /opt/vendor/tool.bin`, "blob", "/opt/vendor"},
 	{`getent hosts partner | xargs`, "192.0.2.99 partner", "/etc/hosts"},
 	{`getent shadow ann | cut -d: -f5`, "90", "the password aging of ann: declare a command that runs chage -M 90"},
-	{`stat -c %a /etc/cron.d`, "700", "the mode or owner of /etc/cron.d"},
+	{`stat -c %a /etc/cron.d`, "711", "the mode or owner of /etc/cron.d"},
 	{`systemctl get-default`, "multi-user.target", "/etc/systemd/system/default.target"},
 	{`iptables -S ufw-user-forward | grep -c eth1`, "1", "ufw rule allow routed"},
 }

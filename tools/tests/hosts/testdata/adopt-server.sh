@@ -105,7 +105,7 @@ ufw --force enable
 
 systemctl -q set-default multi-user.target
 chage -M 90 ann
-chmod 700 /etc/cron.d
+chmod 711 /etc/cron.d
 
 systemctl daemon-reload
 systemctl enable -q --now shop
