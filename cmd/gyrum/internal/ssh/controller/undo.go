@@ -15,6 +15,7 @@ import (
 	"gyrum.ai/cmd/gyrum/internal/ui/exit"
 	"gyrum.ai/cmd/gyrum/internal/ui/text"
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/fleet/filter"
 	"gyrum.ai/internal/tool"
 	"gyrum.ai/internal/verdict"
 )
@@ -79,6 +80,10 @@ func (c *Controller) planUndo(h *host, asked change.Request, onlyRollout bool) {
 	h.setPlan(c.callUndo(h, r))
 	h.cannotUndo = len(h.planned.Lost) > 0 && len(h.planned.Changes) == 0
 	h.planned.Lost = nil // its messages have that list
+
+	if h.State == filter.InSync && h.hasIncompleteUndo() { // it has no action, but is not as before
+		h.State = filter.Drift
+	}
 }
 
 // hasIncompleteUndo reports whether an undo is done on the host, but leaves a file unrestored or

@@ -179,7 +179,8 @@ func TestAnIncompleteUndoGoesOnAndExitsWith2(t *testing.T) {
 			f.apply().want(drift.ExitOK)
 			f.must(os.Remove(fmt.Sprintf("%s/contents/%x", f.hosts["a"].StateDir, sha256.Sum256([]byte("old")))))
 
-			f.undo("last").want(drift.ExitDrift, "it cannot restore "+motd).lacks("Once that is corrected")
+			f.undo("last").want(drift.ExitDrift, "it cannot restore "+motd).
+				lacks("Once that is corrected").lacks("nothing to restore")
 			f.wantContents(motd, "new", "old")
 			f.wantContents("/etc/issue", "", "")
 			f.undo("last").want(drift.ExitOK, "is already undone")
