@@ -162,6 +162,10 @@ func (result *Result) write(f *facts, dir, description string, things, readers [
 		}
 		if err == nil && r.Declared["state"] != "absent" {
 			err = t.onUnmounted(things)
+			if err != nil && t.Kind == drift.Directory { // it leaves with its file system, and lacks no file
+				result.Impossible = append(result.Impossible, t.String()+": "+err.Error())
+				continue
+			}
 		}
 		if err == nil {
 			err = t.afterUnmount(things[:i])
