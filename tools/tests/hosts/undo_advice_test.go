@@ -141,7 +141,8 @@ func certificateChangesWithItsKey(p canaryPair) {
 	p.t.follow(rollOut("new"), advice{
 		command: undoStep,
 		keeps:   p.probes("nginx -tq && curl -sk https://localhost:8443", "tls"),
-		repairs: p.probes("cat /etc/banner", "old"),
-		says:    []string{"/etc/nginx/tls.crt: it stays, because it belongs to the key /etc/nginx/tls.key"},
+		repairs: p.probes("cat /etc/banner; curl -skv https://localhost:8443 2>&1 | grep -om1 'old.example.org'",
+			"old\nold.example.org"),
+		says: []string{"has restored the earlier secret in /etc/nginx/tls.key"},
 	})
 }
