@@ -160,15 +160,18 @@ func (result *Result) write(f *facts, dir, description string, things, readers [
 		if err == nil && r.Declared["state"] == "absent" {
 			err = t.keptDatabase(things, false)
 		}
-		if err == nil && r.Declared["state"] != "absent" {
-			err = t.onUnmounted(things)
-			if err != nil && t.Kind == drift.Directory { // it leaves with its file system, and lacks no file
+		if err == nil {
+			isRemoval := r.Declared["state"] == "absent"
+			if !isRemoval {
+				err = t.onUnmounted(things)
+			}
+			if err == nil {
+				err = t.afterUnmount(things[:i])
+			}
+			if err != nil && (isRemoval || t.Kind == drift.Directory) { // it is out of reach, and no file is missing
 				result.Impossible = append(result.Impossible, t.String()+": "+err.Error())
 				continue
 			}
-		}
-		if err == nil {
-			err = t.afterUnmount(things[:i])
 		}
 		if err == nil && r.Content != "" {
 			err = t.keyInTheWay(keptKeys)
