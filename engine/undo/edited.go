@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/journal"
 )
@@ -104,8 +105,7 @@ func (h history) ownContents() []string {
 func (h history) hasOtherAttributes() bool {
 	first, was := h[0], h[0].Effects[0].Was
 	now, err := first.on.tree().StatUnchecked(first.Name)
-	isUndeclared := func(t *thing) bool { return t.Declared == nil } // such as the file of an SSH key
-	if err != nil || slices.ContainsFunc(h, isUndeclared) {
+	if err != nil || slices.ContainsFunc(h, (*thing).hidesAttributes) {
 		return false
 	}
 
@@ -130,6 +130,18 @@ func (h history) hasOtherAttributes() bool {
 		return true
 	}
 	return now.GID != was.GID && !declares(hasGroup)
+}
+
+// hidesAttributes reports whether the declaration of a thing does not show the mode and the owner
+// that its run has set. That holds for the file of an SSH key, and for one whose line has changed
+// before another resource has set them.
+func (t *thing) hidesAttributes() bool {
+	if t.Declared == nil {
+		return true
+	}
+
+	setsAttribute := func(e host.Effect) bool { return e.Name == "file_mode" || e.Name == "file_owner" }
+	return t.traits != nil && t.traits.Shared && slices.ContainsFunc(t.Effects, setsAttribute)
 }
 
 // isMode reports whether a text has the permissions of a mode. A directory inherits other bits.
