@@ -55,9 +55,10 @@ var fifthCases = map[string]string{
 		exits 0 gyrum check $at
 		if grep 'loaded the change' said; then exit 1; fi
 		systemctl stop site-loads`,
+	// The package is installed by hand after its run, which is a manual edit.
 	"kept": `dpkg -i kept.deb
 		gyrum check $at
-		gyrum undo last --auto-confirm $at
+		gyrum undo last --auto-confirm --allow-rollback $at
 		test "$(dpkg-query -Wf '${Version}' kept)" = 1.0`,
 	// An undo restores the secret and the directory only while the record names the run.
 	"unconfirmed": `gyrum undo last --auto-confirm $at || test $? = 2
