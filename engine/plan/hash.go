@@ -3,12 +3,13 @@ package plan
 import (
 	"encoding/json"
 	"fmt"
-	"gyrum.ai/internal/lazy"
 	"maps"
 	"slices"
 
 	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/drift/canonical"
+	"gyrum.ai/internal/lazy"
+	"gyrum.ai/internal/runstate"
 )
 
 // reasonReplica marks an item that waits for a database's primary. It enters no hash, because it ends when the same rollout reaches the
@@ -59,13 +60,23 @@ func (o *Options) hash(prior PriorState, types []string, items []drift.Item) (st
 		}
 		// The words of a reason or of what blocks an item are for people. That there is one enters the hash.
 		in.Items = append(in.Items, item{Role: it.Role, Resource: it.Resource, Declared: it.Declared, Observed: observed, Action: it.Action,
-			Severity: it.Severity, Idempotent: it.Idempotent, Reason: it.Reason.Code, Blocked: it.Blocked != ""})
+			Severity: it.Severity, Idempotent: it.Idempotent, Reason: lastingReason(it), Blocked: it.Blocked != ""})
 	}
 	raw, err := canonical.Marshal(in)
 	if err != nil {
 		return "", err
 	}
 	return canonical.Digest(raw), nil
+}
+
+// lastingReason returns the reason code that a plan binds. A service that crashes looks well at one
+// moment and fails at the next. If the plan changes its inputs, it is started in either case.
+func lastingReason(it drift.Item) string {
+	if len(it.ChangedInputs) > 0 && runstate.IsFailing(it.Reason.Code) {
+		return "input-changes"
+	}
+
+	return it.Reason.Code
 }
 
 // planFields reduces an observed record to the fields that a plan binds. Nil keeps all of them.
