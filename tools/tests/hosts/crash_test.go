@@ -143,17 +143,20 @@ func (m *managed) convergeVersion(version int) {
 	m.t.Helper()
 	open := m.openIntents()
 	o := m.apply()
-	if o.code != 0 {
-		m.t.Fatalf("apply does not converge: %s", o)
-	}
 	if slices.Contains(open, "command:again") && !strings.Contains(o.find("command:again").Note, "runs again") {
 		m.t.Errorf("the command ran again, and the report does not say so: %s", o)
 	}
-	c, want := m.check(), "warn: run command:again"
-	if slices.Contains(open, "command:mark") && c.find("command:mark").Reason.Code == "run-unfinished" { // it was killed after creating its path
-		want = "warn: noop command:mark, " + want
+
+	// A command that was killed after creating its path is a problem until somebody repeats it.
+	if slices.Contains(open, "command:mark") && m.check().find("command:mark").Reason.Code == "run-unfinished" {
+		m.exits(2, o.result, "apply with --rerun command:mark")
+		o = m.apply("--rerun", "command:mark")
 	}
-	if c.code != 0 || c.drifted() != want || len(c.last().Interrupted) > 0 {
+	if o.code != 0 {
+		m.t.Fatalf("apply does not converge: %s", o)
+	}
+
+	if c := m.check(); c.code != 0 || c.drifted() != "warn: run command:again" || len(c.last().Interrupted) > 0 {
 		m.t.Errorf("check after apply: %s", c)
 	}
 	m.assertWhole(version, version)
