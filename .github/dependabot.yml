@@ -1,12 +1,12 @@
 version: 2
 updates:
-  # One pull request updates all modules, because they require each other and must stay tidy.
+  # One pull request updates both modules, because tools requires the product and must stay tidy.
   - package-ecosystem: gomod
-    directories: ["/bundle", "/cmd/*", "/cue", "/engine", "/examples/embed", "/fleet", "/internal", "/plugins", "/tools"]
+    directories: ["/", "/tools"]
     schedule:
       interval: monthly
     ignore:
-      - dependency-name: "gyrum.ai/*"
+      - dependency-name: gyrum.ai
     groups:
       go:
         patterns: ["*"]

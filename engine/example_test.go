@@ -12,7 +12,7 @@ import (
 // This example prints what an apply would change on this machine. The repository has the complete
 // program in examples/embed.
 func Example() {
-	var modules fs.FS // set this to plugins.Modules(), from the module gyrum.ai/plugins
+	var modules fs.FS // set this to plugins.Modules(), from the package gyrum.ai/plugins
 
 	e, err := engine.Open(engine.Config{Catalog: "/srv/catalog", Host: "web-1", Plugins: modules})
 	if err != nil {

@@ -15,12 +15,7 @@ require (
 	golang.org/x/sys v0.51.0
 	golang.org/x/tools v0.54.0
 	gopkg.in/yaml.v3 v3.0.1
-	gyrum.ai/bundle v0.0.0
-	gyrum.ai/cue v0.0.0
-	gyrum.ai/engine v0.0.0
-	gyrum.ai/fleet v0.0.0
-	gyrum.ai/internal v0.0.0
-	gyrum.ai/plugins v0.0.0
+	gyrum.ai v0.0.0
 	mvdan.cc/sh/v3 v3.15.0
 	pgregory.net/rapid v1.3.0
 )
@@ -49,6 +44,7 @@ require (
 	github.com/protocolbuffers/txtpbfmt v0.0.0-20261013103202-7c8a61a7a736 // indirect
 	github.com/spf13/cobra v1.10.2 // indirect
 	github.com/spf13/pflag v1.1.0 // indirect
+	github.com/stretchr/testify v1.12.1 // indirect
 	github.com/ulikunitz/xz v0.5.18 // indirect
 	go.yaml.in/yaml/v3 v3.0.6 // indirect
 	golang.org/x/crypto v0.62.0 // indirect
@@ -57,17 +53,8 @@ require (
 	golang.org/x/sync v0.25.0 // indirect
 	golang.org/x/text v0.45.0 // indirect
 	google.golang.org/protobuf v1.36.12 // indirect
+	gopkg.in/check.v1 v1.0.0-20201130134442-10cb98267c6c // indirect
 	kernel.org/pub/linux/libs/security/libcap/psx v1.2.78 // indirect
 )
 
-replace gyrum.ai/bundle => ../bundle
-
-replace gyrum.ai/cue => ../cue
-
-replace gyrum.ai/engine => ../engine
-
-replace gyrum.ai/plugins => ../plugins
-
-replace gyrum.ai/fleet => ../fleet
-
-replace gyrum.ai/internal => ../internal
+replace gyrum.ai => ../

@@ -29,7 +29,7 @@ func TestInvalidSettingsNameKeyAndLine(t *testing.T) {
 		{"disk: 500M", "disk", 1}, {"heartbeat: 30", "such as 30s", 1}, {"copies: many", "copies", 1}, {"lisen: x", "did you mean listen", 1},
 		{"disk: 1\n---\ndisk: 2", "several YAML documents", 2}, {"gate: sh -c", `[sh, "-c"]`, 1}, {"listen: [::1]:0", "in quotes", 1},
 		{"heartbeat: soon", "heartbeat", 1}, {"disk: much", "disk", 1}, {"metrics:\n  public: perhaps", "public", 2}, {"webhook:\n  uri: x", "uri", 2},
-		{"nats: http://nats", "nats", 1}, {"gate: [./missing]", "gate", 1}, {"key: missing", "key", 1}, {"certificate: go.mod\nkey: missing", "key", 2},
+		{"nats: http://nats", "nats", 1}, {"gate: [./missing]", "gate", 1}, {"key: missing", "key", 1}, {"certificate: main.go\nkey: missing", "key", 2},
 		{"people:\n- {name: a, role: admin}\n- {name: a, role: admin}", "people.1.name", 3}, {"people:\n- name: a\n  role: boss", "people.0.role", 3},
 		{"people:\n- name: a\n  role: admin\n  key: ssh-ed25519 AAAA", "people.0.key", 4},
 		{"oidc:\n  name: x", "oidc.issuer", 1}, {oidc, "oidc.secret_file", 4}, {oidc + "  scopes: [a b]", "oidc.scopes.0", 5}, {oidc + "  roles:\n    sre: root", "oidc.roles.sre", 6},

@@ -7,8 +7,8 @@ import (
 	"gyrum.ai/plugins"
 )
 
-var errNoTypes = errors.New("this binary was built without its resource types, which go build alone does not compile: run make build in the " +
-	"source directory and use bin/gyrum")
+var errNoTypes = errors.New("this binary was built without its resource types: at the top of the sources, run " +
+	"go generate && CGO_ENABLED=0 go install ./cmd/..., or run make build and use bin/gyrum")
 
 // checkModules tells the user if the program lacks its plugins. It returns an error for the top-level commands that run or pin them.
 func (p *program) checkModules(command string) error {

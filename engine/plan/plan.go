@@ -104,7 +104,7 @@ func (o *Options) typesOf(resources []drift.Resource) ([]string, error) {
 	used := map[string]bool{}
 	for _, r := range resources {
 		if len(o.Types) == 0 {
-			return nil, fmt.Errorf("%s: no plugin for resource type %s: this binary was built without resource types; run make build", r.ID, r.Type)
+			return nil, fmt.Errorf("%s: no plugin for resource type %s: this binary was built without resource types; run go generate and rebuild it", r.ID, r.Type)
 		}
 		if !slices.ContainsFunc(o.Types, func(t drift.Type) bool { return t.Name == r.Type }) {
 			return nil, fmt.Errorf("%s: no plugin for resource type %s", r.ID, r.Type)

@@ -173,7 +173,7 @@ func TestATypeThatDoesNotExist(t *testing.T) {
 	}
 	s = newTestStore(t, emptyFS{}, CacheConfig{}, testLimits())
 	_, err = s.Reading(t.Context(), &fakeHost{}).Observe(t.Context(), "file", nil)
-	if !errors.Is(err, ErrNoPlugin) || !strings.Contains(err.Error(), "make plugins") {
+	if !errors.Is(err, ErrNoPlugin) || !strings.Contains(err.Error(), "go generate") {
 		t.Errorf("%v", err)
 	}
 }

@@ -195,7 +195,7 @@ func (s *Store) pair(typ string) (*pair, error) {
 	case ok:
 		return p, p.read()
 	case len(s.types) == 0:
-		return nil, fmt.Errorf("type %s: %w: this gyrum was built without its plugins; run make plugins and rebuild it", typ, ErrNoPlugin)
+		return nil, fmt.Errorf("type %s: %w: this gyrum was built without its plugins; run go generate and rebuild it", typ, ErrNoPlugin)
 	}
 	return nil, fmt.Errorf("type %s: %w; there are %s", typ, ErrNoPlugin, strings.Join(slices.Sorted(maps.Keys(s.types)), ", "))
 }

@@ -49,7 +49,7 @@ func (b *build) pack(recorded string) (err error) {
 	return err
 }
 
-// runPacker runs a command, because the format is internal to the Go module of the plugins.
+// runPacker runs a command, because the format is internal to plugins.
 func (b *build) runPacker(dir string) error {
 	var files []string
 	var base string

@@ -8,6 +8,22 @@ import (
 	"testing"
 )
 
+// copyPlugins copies what the modules are built from into another root.
+func copyPlugins(t *testing.T, root string) {
+	t.Helper()
+	if err := os.CopyFS(filepath.Join(root, "plugins"), os.DirFS("../../plugins")); err != nil {
+		t.Fatal(err)
+	}
+
+	goMod, err := os.ReadFile("../../go.mod")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(filepath.Join(root, "go.mod"), goMod, 0o644); err != nil {
+		t.Fatal(err)
+	}
+}
+
 // TestAnotherFolderGivesTheSameBytes also builds a module from a copy in another folder, which has no go.work.
 func TestAnotherFolderGivesTheSameBytes(t *testing.T) {
 	here, err := newBuild("../..")
@@ -15,9 +31,7 @@ func TestAnotherFolderGivesTheSameBytes(t *testing.T) {
 		t.Fatal(err)
 	}
 	elsewhere := filepath.Join(t.TempDir(), "some where", "else")
-	if err := os.CopyFS(filepath.Join(elsewhere, "plugins"), os.DirFS(here.plugins)); err != nil {
-		t.Fatal(err)
-	}
+	copyPlugins(t, elsewhere)
 	there, err := newBuild(elsewhere)
 	if err != nil {
 		t.Fatal(err)
@@ -39,14 +53,9 @@ func TestAnotherFolderGivesTheSameBytes(t *testing.T) {
 // A new capability does not change the modules of types that do not use it, so existing gyrum.lock files stay valid.
 func TestANewCapabilityChangesNoOtherModule(t *testing.T) {
 	root := t.TempDir()
-	b, err := newBuild("../..")
+	copyPlugins(t, root)
+	b, err := newBuild(root)
 	if err != nil {
-		t.Fatal(err)
-	}
-	if err := os.CopyFS(filepath.Join(root, "plugins"), os.DirFS(b.plugins)); err != nil {
-		t.Fatal(err)
-	}
-	if b, err = newBuild(root); err != nil {
 		t.Fatal(err)
 	}
 	b.dist, b.state = t.TempDir(), filepath.Join(t.TempDir(), "state.json")

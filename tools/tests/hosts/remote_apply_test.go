@@ -227,9 +227,11 @@ func TestSSHApplies(t *testing.T) {
 func (m *managed) putNoteType() {
 	cmd := exec.Command("sh", "-ec", `cp -r "$1"/catalog/plugins "$1"/catalog/docs "$2"; cp -r "$1"/guest/. .
 		for f in note.go.txt */*.txt; do mv $f ${f%.txt}; done
-		printf 'module example.org/note\ngo 1.26.0\nrequire gyrum.ai/plugins v0.0.0\nreplace gyrum.ai/plugins => "%s"\n' "$3" >go.mod
+		mkdir -p .new/hosts; "$3" plugin new x_new --catalog .new
+		printf 'module example.org/note\ngo 1.26.0\nrequire gyrum.ai/plugins v0.0.0\n' >go.mod
+		echo 'replace gyrum.ai/plugins => ./.new/plugins/sdk' >>go.mod
 		for phase in observe apply; do go build -buildmode=c-shared -trimpath -ldflags='-s -w' -o "$2"/plugins/x_note/$phase.wasm ./$phase; done`,
-		"build", filepath.Join(repository(), "tools/tests/owntype/testdata"), m.catalog, filepath.Join(repository(), "plugins"))
+		"build", filepath.Join(repository(), "tools/tests/owntype/testdata"), m.catalog, filepath.Join(repository(), "bin/gyrum"))
 	cmd.Dir, cmd.Env = m.t.TempDir(), append(os.Environ(), "GOWORK=off", "GOOS=wasip1", "GOARCH=wasm")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		m.t.Fatalf("%v: %s", err, out)

@@ -63,12 +63,23 @@ func build(t *testing.T) string {
 	return built.dir
 }
 
+// writeSDK lets gyrum write its SDK into a new catalog, and returns the directory of the SDK.
+func writeSDK(catalog string) (string, error) {
+	if err := os.MkdirAll(filepath.Join(catalog, "hosts"), 0o755); err != nil {
+		return "", err
+	}
+
+	err := run(catalog, nil, filepath.Join(built.dir, "gyrum"), "plugin", "new", "x_new")
+	return filepath.Join(catalog, "plugins/sdk"), err
+}
+
 // buildGuest builds the modules in a folder outside of the repository, like the author of a catalog.
 func buildGuest(dir, source string) error {
-	sdk, err := filepath.Abs(filepath.Join(root, "plugins"))
+	sdk, err := writeSDK(filepath.Join(dir, ".new"))
 	if err != nil {
 		return err
 	}
+
 	files := map[string]string{
 		"go.mod": "module example.org/note\n\ngo 1.26.0\n\nrequire gyrum.ai/plugins v0.0.0\n\nreplace gyrum.ai/plugins => " + sdk + "\n",
 	}

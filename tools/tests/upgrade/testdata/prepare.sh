@@ -10,7 +10,10 @@ type=$PWD/custom/plugins/x_note
 cd guest
 rm -f entry.go.txt # another variant of the type
 for file in *.txt */*.txt; do mv "$file" "${file%.txt}"; done
-printf 'module example.org/note\ngo 1.26.0\nrequire gyrum.ai/plugins v0.0.0\nreplace gyrum.ai/plugins => %s\n' "$checkout/plugins" >go.mod
+mkdir -p .new/hosts
+"$checkout/bin/gyrum" plugin new x_new --catalog .new # it writes the SDK
+printf 'module example.org/note\ngo 1.26.0\nrequire gyrum.ai/plugins v0.0.0\n' >go.mod
+echo 'replace gyrum.ai/plugins => ./.new/plugins/sdk' >>go.mod
 for phase in observe apply; do
 	GOWORK=off GOFLAGS= GOOS=wasip1 GOARCH=wasm go build -buildmode=c-shared -trimpath -buildvcs=false -ldflags='-s -w -buildid=' \
 		-o "$type/$phase.wasm" "./$phase"

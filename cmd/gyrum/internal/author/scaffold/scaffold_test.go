@@ -24,9 +24,9 @@ func repository(t *testing.T) string {
 			t.Fatal(err)
 		}
 	}
-	mod, err := os.ReadFile(filepath.Join(here, "plugins/go.mod"))
+	mod, err := os.ReadFile(filepath.Join(here, "go.mod"))
 	if err == nil {
-		err = errors.Join(os.WriteFile(filepath.Join(root, "plugins/go.mod"), mod, 0o644), os.Mkdir(filepath.Join(root, "engine"), 0o755))
+		err = errors.Join(os.WriteFile(filepath.Join(root, "go.mod"), mod, 0o644), os.Mkdir(filepath.Join(root, "engine"), 0o755))
 	}
 	if err != nil {
 		t.Fatal(err)

@@ -1,3 +1,0 @@
-module gyrum.ai/cue
-
-go 1.27.0
