@@ -1,6 +1,6 @@
 name: Release
 
-# docs/dev/packaging.md has the owner's steps. The pattern does not match the tags of the Go modules.
+# docs/dev/packaging.md has the owner's steps.
 on:
   push:
     tags: ["v[0-9]*"]
@@ -25,7 +25,7 @@ jobs:
         with:
           go-version: ${{ steps.go.outputs.version }}
           cache: false # a release uses nothing that another run has built
-      - run: packaging/assets "$GITHUB_REF_NAME"
+      - run: git checkout --detach HEAD^ && packaging/assets "$GITHUB_REF_NAME" # the tag's parent has the sources
         if: github.event_name == 'push'
       - run: make archives
         if: github.event_name == 'workflow_dispatch'

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"path"
 	"path/filepath"
 	"strings"
 )
@@ -65,52 +64,31 @@ func (c *clone) has(file string) bool {
 	return err == nil
 }
 
-// checkOutModules leaves the target's installable modules in the work tree, and returns their directories.
-func (c *clone) checkOutModules(ctx context.Context, t target) ([]string, error) {
-	names, err := c.checkOutTaggedModules(ctx, t.version)
-	if err == nil && len(names) == 0 {
-		names, err = c.buildModules(ctx, t)
-	}
+// checkOutModule leaves the target's installable module in the work tree. That is the commit which
+// make release has tagged, or else one that it derives in the same way.
+func (c *clone) checkOutModule(ctx context.Context, t target) error {
+	tag, err := c.git(ctx, "tag", "--list", t.version)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	var directories []string
-	for _, name := range names {
-		directories = append(directories, filepath.Join(c.dir, name))
+	if tag != "" {
+		return c.checkOut(ctx, "refs/tags/"+tag)
 	}
-	return directories, nil
-}
 
-// checkOutTaggedModules checks out the commit that make release has derived for a version. It returns no modules if there is none.
-func (c *clone) checkOutTaggedModules(ctx context.Context, version string) ([]string, error) {
-	out, err := c.git(ctx, "tag", "--list", "*/"+version)
-	if err != nil || out == "" {
-		return nil, err
-	}
-	tags := strings.Fields(out)
-	var names []string
-	for _, tag := range tags {
-		names = append(names, path.Dir(tag))
-	}
-	return names, c.checkOut(ctx, "refs/tags/"+tags[0]) // they all name one commit
-}
-
-// buildModules derives the modules from the sources, as make release does.
-func (c *clone) buildModules(ctx context.Context, t target) ([]string, error) {
 	if err := c.checkOut(ctx, t.commit); err != nil {
-		return nil, err
+		return err
 	}
-	if !c.has("go.work") || !c.has("tools/pluginbuild") {
-		return nil, fmt.Errorf("the commit %.12s lacks go.work or tools/pluginbuild, so it has no modules of gyrum", t.commit)
+	if !c.has("go.mod") {
+		return fmt.Errorf("the commit %.12s has no go.mod at its top; for 0.11.0 or an earlier version, "+
+			"check that out and run its own tools/goproxy", t.commit)
 	}
 
 	fmt.Fprintf(os.Stderr, "Building the plugins of %.12s, which takes a few minutes\n", t.commit)
 	if _, err := c.run(ctx, "go", "run", "-buildvcs=false", "./tools/pluginbuild"); err != nil {
-		return nil, fmt.Errorf("cannot build the plugins: %w", err)
+		return fmt.Errorf("cannot build the plugins: %w", err)
 	}
-	out, err := c.run(ctx, "sh", "-c", installableScript, "installable.sh", t.version, t.programVersion)
-	if err != nil {
-		return nil, fmt.Errorf("cannot make the modules installable: %w", err)
+	if _, err := c.run(ctx, "sh", "-c", installableScript, "installable.sh", t.programVersion); err != nil {
+		return fmt.Errorf("cannot make the module installable: %w", err)
 	}
-	return strings.Fields(out), nil
+	return nil
 }

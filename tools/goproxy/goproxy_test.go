@@ -9,8 +9,8 @@ import (
 	"testing"
 )
 
-// source is a repository that is laid out like gyrum's: a program needs a sibling module, which embeds a file that only a build creates.
-// tools/tests/release does the same with the real sources.
+// source is a repository that is laid out like gyrum's: a program embeds a file that only a build
+// creates. tools/tests/release does the same with the real sources.
 type source struct {
 	t   *testing.T
 	dir string
@@ -19,9 +19,9 @@ type source struct {
 var sourceFiles = map[string]string{
 	"CHANGELOG.md": "## 1.0.0 (2026-12-20)\n",
 	".gitignore":   "/plugins/built\n",
-	"go.work":      "go 1.26.0\n\nuse (\n\t./cmd/gyrum\n\t./plugins\n\t./tools\n)\n",
+	"go.work":      "go 1.27.0\n\nuse (\n\t.\n\t./tools\n)\n",
+	"go.mod":       "module gyrum.ai\n\ngo 1.27.0\n",
 
-	"cmd/gyrum/go.mod": "module gyrum.ai/cmd/gyrum\n\ngo 1.26.0\n\nrequire gyrum.ai/plugins v0.0.0\n\nreplace gyrum.ai/plugins => ../../plugins\n",
 	"cmd/gyrum/main.go": `package main
 
 import "gyrum.ai/plugins"
@@ -30,7 +30,6 @@ var version = "unset"
 
 func main() { println(version, plugins.Built) }
 `,
-	"plugins/go.mod": "module gyrum.ai/plugins\n\ngo 1.26.0\n",
 	"plugins/source": "first",
 	"plugins/embed.go": `package plugins
 
@@ -39,7 +38,7 @@ import _ "embed"
 //go:embed built
 var Built string
 `,
-	"tools/go.mod": "module gyrum.ai/tools\n\ngo 1.26.0\n",
+	"tools/go.mod": "module gyrum.ai/tools\n\ngo 1.27.0\n",
 	"tools/pluginbuild/main.go": `package main
 
 import "os"
@@ -64,6 +63,8 @@ func newSource(t *testing.T) *source {
 		t.Fatal(err)
 	}
 	s.write("packaging/version", string(script))
+	s.write("packaging/sources", "#!/bin/sh\necho sum\n")
+	s.shell("chmod +x packaging/sources")
 	s.shell("git init -q -b main; git config user.name t; git config user.email t@example.org; git config maintenance.auto false")
 	return s
 }
@@ -157,7 +158,7 @@ func TestRevisionsResolve(t *testing.T) {
 	s.write("packaging/released-commits", "1.0.0 "+recorded+"\n")
 	s.write("CHANGELOG.md", "## 1.1.0~rc.1 (2026-12-21)\n")
 	tagged := s.commit("tagged")
-	s.shell("git tag -a -m candidate v1.1.0-rc.1; git tag various")
+	s.shell("git tag -a -m candidate v1.1.0-rc.1 $(git commit-tree -p HEAD -m module HEAD^{tree}); git tag various")
 	dropped := s.commit("on no branch")
 	s.shell("git reset -q --hard HEAD^")
 	s.write("CHANGELOG.md", "## 1.1.0 (2026-12-22)\n")
@@ -212,10 +213,21 @@ func TestAPublishedVersionIsNotReplaced(t *testing.T) {
 
 	s.commit("fix")
 	_, err := run(t.Context(), "file://"+s.dir, "v1.0.0", proxy)
-	if err == nil || !strings.Contains(err.Error(), "gyrum.ai/plugins v1.0.0 with other content") {
+	if err == nil || !strings.Contains(err.Error(), "gyrum.ai v1.0.0 with other content") {
 		t.Errorf("got %v", err)
 	}
 	if after := s.shell(contents); after != before {
 		t.Errorf("the proxy has changed from\n%s\nto\n%s", before, after)
+	}
+}
+
+func TestACommitWithSeveralModulesIsRefused(t *testing.T) {
+	s := newSource(t)
+	s.shell("mv go.mod plugins")
+	s.commit("first")
+
+	_, err := run(t.Context(), "file://"+s.dir, "HEAD", t.TempDir())
+	if err == nil || !strings.Contains(err.Error(), "run its own tools/goproxy") {
+		t.Errorf("got %v", err)
 	}
 }

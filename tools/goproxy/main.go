@@ -1,8 +1,8 @@
-// Command goproxy writes the Go modules of a commit into a directory that works as GOPROXY, and prints their version:
+// Command goproxy writes a commit as a Go module into a directory for GOPROXY, and prints its version:
 //
 //	go run ./tools/goproxy file:///srv/git/gyrum.git HEAD /srv/goproxy
 //
-// The revision is a commit, a branch, or a version such as v1.2.0. It needs no tag. Unless make release has tagged the modules, goproxy
+// The revision is a commit, a branch, or a version such as v1.2.0. It needs no tag. Unless make release has tagged the module, goproxy
 // builds the commit's plugins, which runs code of that commit.
 //
 // The go command finds the repository of a module by asking the host in the module's path. With this directory it need not ask.
@@ -31,7 +31,7 @@ func main() {
 	fmt.Println(version)
 }
 
-// run adds the modules of a revision to the proxy, and returns their version.
+// run adds the module of a revision to the proxy, and returns its version.
 func run(ctx context.Context, url, revision, proxy string) (string, error) {
 	dir, err := os.MkdirTemp("", "gyrum-goproxy-")
 	if err != nil {
@@ -47,9 +47,8 @@ func run(ctx context.Context, url, revision, proxy string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	directories, err := c.checkOutModules(ctx, t)
-	if err != nil {
+	if err := c.checkOutModule(ctx, t); err != nil {
 		return "", err
 	}
-	return t.version, publish(proxy, directories, t)
+	return t.version, publish(proxy, c.dir, t)
 }

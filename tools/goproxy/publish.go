@@ -11,7 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"golang.org/x/mod/modfile"
 	"golang.org/x/mod/module"
 	"golang.org/x/mod/zip"
 )
@@ -19,44 +18,37 @@ import (
 // shortestCommitID is the length to which git abbreviates a commit in a small repository.
 const shortestCommitID = 7
 
-// packedModule is one version of a module, as a proxy serves it.
+const modulePath = "gyrum.ai"
+
+// packedModule is one version of the module, as a proxy serves it.
 type packedModule struct {
-	path    string
 	goMod   []byte
 	archive []byte
 }
 
-// publish adds the modules in the directories to the proxy, beside their other versions. It writes nothing if the proxy has this
-// version with other content, because the go command would keep using the copy in its cache.
-func publish(proxy string, directories []string, t target) error {
+// publish adds the module in a directory to the proxy, beside its other versions. It writes nothing
+// if the proxy has this version with other content, because the go command would keep its own copy.
+func publish(proxy, directory string, t target) error {
 	name, err := module.EscapeVersion(t.version)
 	if err != nil {
 		return err
 	}
-
-	var modules []packedModule
-	for _, directory := range directories {
-		m, err := pack(directory, t.version)
-		if err != nil {
-			return err
-		}
-		published, err := os.ReadFile(filepath.Join(proxy, m.path, "@v", name+".zip"))
-		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return err
-		}
-		if err == nil && !bytes.Equal(published, m.archive) {
-			return fmt.Errorf("%s has %s %s with other content, from another commit or another version of Go; "+
-				"name the commit, or use a new directory and run go clean -modcache", proxy, m.path, t.version)
-		}
-		modules = append(modules, m)
+	m, err := pack(directory, t.version)
+	if err != nil {
+		return err
 	}
 
-	for _, m := range modules {
-		if err := m.write(filepath.Join(proxy, m.path, "@v"), name, t); err != nil {
-			return err
-		}
+	versions := filepath.Join(proxy, modulePath, "@v")
+	published, err := os.ReadFile(filepath.Join(versions, name+".zip"))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
 	}
-	return nil
+	if err == nil && !bytes.Equal(published, m.archive) {
+		return fmt.Errorf("%s has %s %s with other content, from another commit or another version of Go; "+
+			"name the commit, or use a new directory and run go clean -modcache", proxy, modulePath, t.version)
+	}
+
+	return m.write(versions, name, t)
 }
 
 func pack(directory, version string) (packedModule, error) {
@@ -64,12 +56,12 @@ func pack(directory, version string) (packedModule, error) {
 	if err != nil {
 		return packedModule{}, err
 	}
-	path := modfile.ModulePath(goMod)
+
 	var archive bytes.Buffer
-	if err := zip.CreateFromDir(&archive, module.Version{Path: path, Version: version}, directory); err != nil {
-		return packedModule{}, fmt.Errorf("%s: %w", path, err)
+	if err := zip.CreateFromDir(&archive, module.Version{Path: modulePath, Version: version}, directory); err != nil {
+		return packedModule{}, fmt.Errorf("%s: %w", modulePath, err)
 	}
-	return packedModule{path: path, goMod: goMod, archive: archive.Bytes()}, nil
+	return packedModule{goMod: goMod, archive: archive.Bytes()}, nil
 }
 
 // write writes the module's files, whose names begin with name, and then adds the version to the list.

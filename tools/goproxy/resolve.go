@@ -17,7 +17,7 @@ import (
 type target struct {
 	commit string
 	time   time.Time
-	// version is that of the modules, such as v1.2.0-rc.1.
+	// version is that of the module, such as v1.2.0-rc.1.
 	version string
 	// programVersion is what the programs report, such as 1.2.0~rc.1.
 	programVersion string
@@ -76,7 +76,7 @@ func (c *clone) releases(ctx context.Context) (map[string]string, error) {
 		if !isVersion(tag) {
 			continue
 		}
-		commit, err := c.findCommit(ctx, "refs/tags/"+tag)
+		commit, err := c.findCommit(ctx, "refs/tags/"+tag+"^") // the tag names the module, a child of the sources
 		if err != nil {
 			return nil, err
 		}
@@ -142,7 +142,7 @@ func (c *clone) newTarget(ctx context.Context, commit, version string) (target, 
 }
 
 // unreleasedTarget returns a target with a pseudo-version. That names the commit, so the go command never takes one commit's
-// modules from its cache for those of another, even if their programs report the same version.
+// module from its cache for that of another, even if their programs report the same version.
 func (c *clone) unreleasedTarget(ctx context.Context, commit string, releases map[string]string) (target, error) {
 	t, err := c.newTarget(ctx, commit, "")
 	if err != nil {
@@ -164,9 +164,6 @@ func (c *clone) unreleasedTarget(ctx context.Context, commit string, releases ma
 func (c *clone) versionOf(ctx context.Context, commit string) (string, error) {
 	if err := c.checkOut(ctx, commit); err != nil {
 		return "", err
-	}
-	if !c.has("packaging/version") {
-		return "0+g" + commit[:12], nil
 	}
 	return c.run(ctx, "sh", "packaging/version")
 }

@@ -77,11 +77,11 @@ func TestGoInstallOfARelease(t *testing.T) {
 	s.run(`cd $W/clone; touch $W/deep-passes; fails make release ARCHITECTURES=; test -z "$(git tag)"`, `"nul" disallowed`)
 	s.run(`cd $W/clone; git rm -q cue/nul; git commit -qm "a fix after the date"; head=$(git rev-parse HEAD)
 		make release ARCHITECTURES=
-		test "$(git rev-parse main v1.999.0 engine/v1.999.0^ | uniq)" = $head
-		test -z "$(git status --porcelain; git log main engine/v1.999.0 -- 'plugins/dist/*.wasm')"
-		git push -q $W/origin.git main v1.999.0 'refs/tags/*/v1.999.0'
+		test "$(git rev-parse main v1.999.0^ | uniq)" = $head; test "$(git tag)" = v1.999.0
+		test -z "$(git status --porcelain; git log main v1.999.0 -- 'plugins/dist/*.wasm')"
+		git push -q $W/origin.git main v1.999.0
 		go run ./tools/goproxy file://$W/origin.git v1.999.0 $W/proxy; diff -r $W/proxy dist/goproxy`)
-	// Without tags, goproxy derives the same modules from the sources.
+	// Without the tag, goproxy derives the same module from the sources.
 	s.run(`cd $W/clone; git tag -d $(git tag); go run ./tools/goproxy file://$W/clone v1.999.0 $W/untagged; diff -r $W/untagged $W/proxy
 		rm -rf $W/clone $W/untagged`)
 
@@ -102,11 +102,11 @@ func TestGoInstallOfARelease(t *testing.T) {
 		for p in cmd/gyrum cmd/gyrum-hub bundle/gyrum-eval fleet/gyrum-link; do go install gyrum.ai/$p@v1.999.0; done
 		for program in bin/*; do $program --version; done`, "gyrum 1.999.0\n", "gyrum-hub 1.999.0\n", "gyrum-eval 1.999.0\n", "gyrum-link 1.999.0\n")
 	s.run(`mkdir $W/embed; cd $W/embed; cp "$SOURCE"/examples/embed/main.go .; go mod init example.invalid/embed
-		go get gyrum.ai/engine@v1.999.0 gyrum.ai/plugins@v1.999.0; go run . $W/c t`, "write directory:"+work+"/made")
+		go get gyrum.ai@v1.999.0; go mod tidy; go run . $W/c t`, "write directory:"+work+"/made")
 	s.run(`cd $W/c; ../bin/gyrum role to-cue r; test -f host-roles/r.cue
 		../bin/gyrum apply --host t --state-dir $W/state --cache-dir $CACHE --auto-confirm; test -d $W/made`)
 
-	// The proxy directory has the same modules as git: go.sum accepts them.
-	s.run(`export GONOPROXY=none GOPROXY=file://$W/proxy,$GOPROXY; rm -r $GOMODCACHE/gyrum.ai $GOMODCACHE/cache/download/gyrum.ai $W/origin.git
-		cd $W/embed; go mod download gyrum.ai/engine gyrum.ai/plugins; go install gyrum.ai/cmd/gyrum@latest; $W/bin/gyrum version`, "gyrum 1.999.0\n")
+	// The proxy directory has the same module as git: go.sum accepts it.
+	s.run(`export GONOPROXY=none GOPROXY=file://$W/proxy,$GOPROXY; rm -r $GOMODCACHE/gyrum.ai@* $GOMODCACHE/cache/download/gyrum.ai $W/origin.git
+		cd $W/embed; go mod download gyrum.ai; go install gyrum.ai/cmd/gyrum@latest; $W/bin/gyrum version`, "gyrum 1.999.0\n")
 }

@@ -13,17 +13,12 @@ func TestATagPublishesItsFiles(t *testing.T) {
 	s.run(`cd $W/clone; cp "$SOURCE"/plugins/dist/* plugins/dist
 		mkdir .cache; cp "$SOURCE"/.cache/pluginbuild.json .cache
 		printf '## 1.999.0~rc.1 (2026-12-20)\n- A new thing.\n## 1.998.0 (2026-12-19)\n- An old thing.\n' >CHANGELOG.md
-		git commit -qam version; git tag $TAG
+		git commit -qam version; git tag $TAG $(packaging/module-commit $TAG)
 		mkdir $W/bin; printf '#!/bin/sh\necho "gh $*"; cat\n' >$W/bin/gh; chmod +x $W/bin/gh`)
 
 	s.run(`cd $W/clone; fails packaging/assets v1.999.0`, "this commit has the version 1.999.0~rc.1")
-	s.run(`cd $W/clone; packaging/module-commit $TAG >$W/derived
-		for module in $(sed '1d; /^engine$/d' $W/derived); do git tag $module/$TAG $(head -1 $W/derived); done
-		fails packaging/assets $TAG`, "the Go module engine has no tag")
-	s.run(`cd $W/clone; git tag engine/$TAG $(head -1 $W/derived)
-		echo >>README.md; git commit -qam "a fix"; git tag -f $TAG
-		fails packaging/assets $TAG`, "has other sources")
-	s.run(`cd $W/clone; git reset -q --hard HEAD^; git tag -f $TAG
+	s.run(`cd $W/clone; git tag -f $TAG HEAD; fails packaging/assets $TAG`, "not the Go module of these sources")
+	s.run(`cd $W/clone; git tag -f $TAG $(packaging/module-commit $TAG)
 		packaging/assets $TAG; packaging/try-archive lint dist`, "gyrum 1.999.0~rc.1\n")
 
 	const publish = `cd $W/clone; PATH=$W/bin:$PATH; `
