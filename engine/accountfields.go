@@ -8,12 +8,12 @@ import (
 	"strings"
 	"time"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/engine/host/files"
-	"gyrum.ai/engine/internal/history/baseline"
-	"gyrum.ai/internal/leftover"
-	"gyrum.ai/internal/passwd"
+	"gyrum.ai/engine/baseline"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/format/passwd"
+	"gyrum.ai/internal/record/leftover"
+	"gyrum.ai/internal/system/files"
+	"gyrum.ai/internal/util/canonical"
 )
 
 // A user's groups and password are access of their own. They stay when a manifest loses the field.

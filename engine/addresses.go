@@ -5,11 +5,11 @@ import (
 	"path"
 	"strings"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/files"
-	"gyrum.ai/engine/internal/backend/livestate"
-	"gyrum.ai/engine/internal/backend/ports"
-	"gyrum.ai/internal/runstate"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/record/runstate"
+	"gyrum.ai/internal/system/files"
+	"gyrum.ai/internal/system/livestate"
+	"gyrum.ai/internal/system/ports"
 )
 
 // sockets is ports.Local, or a Machine that answers in its place.

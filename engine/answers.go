@@ -5,10 +5,10 @@ import (
 	"context"
 	"slices"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/backend/livekind"
-	"gyrum.ai/engine/internal/backend/livestate"
 	"gyrum.ai/engine/plan"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/record/livekind"
+	"gyrum.ai/internal/system/livestate"
 )
 
 // answerWarnings returns the warning about an answer that its installed package has not read.

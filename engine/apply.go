@@ -6,13 +6,13 @@ import (
 	"errors"
 
 	"gyrum.ai/engine/apply"
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/internal/effect/unitlog"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/engine/plugin"
 	"gyrum.ai/engine/status"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/effect/unitlog"
 )
 
 // ApplyOptions are the options of an apply.

@@ -5,8 +5,8 @@ import (
 	"errors"
 
 	"gyrum.ai/engine/apply"
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/plan"
+	"gyrum.ai/internal/drift"
 )
 
 // addSteps lists, in their order, the steps that accompany the actions of an apply. A step that does not concern this apply does nothing.

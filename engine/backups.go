@@ -9,12 +9,12 @@ import (
 	"sync"
 
 	"gyrum.ai/engine/doctor"
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/manifest/declares"
 	"gyrum.ai/engine/plan"
-	"gyrum.ai/internal/backups"
-	"gyrum.ai/internal/problem"
-	"gyrum.ai/internal/tool"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/effect/backups"
+	"gyrum.ai/internal/manifest/declares"
+	"gyrum.ai/internal/record/problem"
+	"gyrum.ai/internal/util/tool"
 )
 
 // backupWarnings returns the problems of the host's backups that a step carries. A step that acts has

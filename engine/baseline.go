@@ -9,10 +9,10 @@ import (
 	"maps"
 
 	"gyrum.ai/engine/apply"
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/files"
-	"gyrum.ai/engine/internal/history/baseline"
+	"gyrum.ai/engine/baseline"
 	"gyrum.ai/engine/plan"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/system/files"
 )
 
 func (e *Engine) secretsOf(ctx context.Context, r *drift.Resource) *baseline.Secrets {

@@ -8,11 +8,11 @@ import (
 	"slices"
 	"time"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/plan"
-	"gyrum.ai/internal/certfile"
-	"gyrum.ai/internal/problem"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/format/certfile"
+	"gyrum.ai/internal/record/problem"
+	"gyrum.ai/internal/system/files"
 )
 
 // guardCertificates is like plan.Options.Guard. It refuses to replace a valid certificate whose

@@ -9,13 +9,13 @@ import (
 	"strings"
 	"time"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/host/process"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/engine/plugin"
 	"gyrum.ai/engine/undo"
+	"gyrum.ai/internal/drift"
 )
 
 // CheckOptions are the options of a check.

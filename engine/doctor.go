@@ -6,11 +6,11 @@ import (
 	"time"
 
 	"gyrum.ai/engine/doctor"
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/effect/unitlog"
-	"gyrum.ai/engine/internal/manifest/declares"
 	"gyrum.ai/engine/plan"
-	"gyrum.ai/internal/verdict"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/effect/unitlog"
+	"gyrum.ai/internal/manifest/declares"
+	"gyrum.ai/internal/record/verdict"
 )
 
 // Examine finds out whether what is deployed on this machine works. It returns nothing for a tape.

@@ -5,13 +5,13 @@ import (
 	"io/fs"
 	"slices"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/engine/host/files"
-	"gyrum.ai/engine/internal/backend/livestate"
-	"gyrum.ai/engine/internal/effect/exposure"
-	"gyrum.ai/engine/internal/history/baseline"
+	"gyrum.ai/engine/baseline"
 	"gyrum.ai/engine/plan"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/effect/exposure"
+	"gyrum.ai/internal/system/files"
+	"gyrum.ai/internal/system/livestate"
+	"gyrum.ai/internal/util/canonical"
 )
 
 const reasonOpenSecret = "open-secret"

@@ -5,11 +5,11 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/files"
-	"gyrum.ai/engine/internal/backend/livestate"
-	"gyrum.ai/engine/internal/manifest/declares"
-	"gyrum.ai/internal/lazy"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/manifest/declares"
+	"gyrum.ai/internal/system/files"
+	"gyrum.ai/internal/system/livestate"
+	"gyrum.ai/internal/util/lazy"
 )
 
 // firewallProgram matches the name of a program that loads or flushes rules, as a word of a script.

@@ -7,13 +7,13 @@ import (
 	"time"
 
 	"gyrum.ai/engine/doctor"
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/internal/backend/livestate"
-	"gyrum.ai/engine/internal/effect/unitlog"
 	"gyrum.ai/engine/plan"
-	"gyrum.ai/internal/tool"
-	"gyrum.ai/internal/verdict"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/effect/unitlog"
+	"gyrum.ai/internal/record/verdict"
+	"gyrum.ai/internal/system/livestate"
+	"gyrum.ai/internal/util/tool"
 )
 
 // ProbeUnits returns a finding for each unit that declares health and is not healthy, unless the catalog ignores it. With wait, each

@@ -7,16 +7,16 @@ import (
 	"fmt"
 	"unicode/utf8"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/host/files"
-	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/status"
-	"gyrum.ai/internal/origin"
-	"gyrum.ai/internal/rundiff"
-	"gyrum.ai/internal/secretdigest"
-	"gyrum.ai/internal/state"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/record/origin"
+	"gyrum.ai/internal/record/rundiff"
+	"gyrum.ai/internal/record/secretdigest"
+	"gyrum.ai/internal/record/state"
+	"gyrum.ai/internal/system/files"
+	"gyrum.ai/internal/system/fsys"
+	"gyrum.ai/internal/util/canonical"
 )
 
 const (

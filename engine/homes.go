@@ -7,16 +7,16 @@ import (
 	"slices"
 	"sync"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/host/files"
-	"gyrum.ai/engine/internal/manifest/implied"
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/engine/plugin"
 	"gyrum.ai/engine/plugin/tape"
-	"gyrum.ai/internal/passwd"
-	"gyrum.ai/internal/subpath"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/format/passwd"
+	"gyrum.ai/internal/manifest/implied"
+	"gyrum.ai/internal/system/files"
+	"gyrum.ai/internal/util/canonical"
+	"gyrum.ai/internal/util/subpath"
 )
 
 // The catalog does not know the home of a user without the field home, so the engine asks the host.

@@ -6,16 +6,16 @@ import (
 	"os"
 	"slices"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/host/fault"
 	"gyrum.ai/engine/host/preview"
 	"gyrum.ai/engine/host/process"
-	"gyrum.ai/engine/host/secret"
-	"gyrum.ai/engine/internal/image"
-	"gyrum.ai/engine/internal/initroot"
+	"gyrum.ai/engine/image"
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/engine/plugin"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/system/initroot"
+	"gyrum.ai/internal/system/secret"
 )
 
 // InImage returns an error unless this process runs in a root file system for which Config.Image is meant.

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/plan"
-	"gyrum.ai/internal/services"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/system/services"
 )
 
 // This file has the warnings about files that stay as the host has them.

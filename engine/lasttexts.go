@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"sync"
 
-	"gyrum.ai/engine/internal/history/baseline"
+	"gyrum.ai/engine/baseline"
 )
 
 // declaredText is the id of a resource with the digest of a content.

@@ -9,15 +9,15 @@ import (
 	"strings"
 	"sync"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/engine/internal/format/authorizedkeys"
-	"gyrum.ai/engine/internal/history/baseline"
+	"gyrum.ai/engine/baseline"
 	"gyrum.ai/engine/plugin"
 	"gyrum.ai/engine/undo"
-	"gyrum.ai/internal/leftover"
-	"gyrum.ai/internal/problem"
-	"gyrum.ai/internal/runstate"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/format/authorizedkeys"
+	"gyrum.ai/internal/record/leftover"
+	"gyrum.ai/internal/record/problem"
+	"gyrum.ai/internal/record/runstate"
+	"gyrum.ai/internal/util/canonical"
 )
 
 // Leftovers returns what the catalog no longer declares and is still on the host.

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/effect/gates"
 	"gyrum.ai/engine/undo"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/effect/gates"
 )
 
 // administrators returns the judge of this machine's logins. It reports false if sshd's options are

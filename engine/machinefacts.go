@@ -2,8 +2,8 @@ package engine
 
 import (
 	"gyrum.ai/engine/catalog"
-	"gyrum.ai/engine/host/machine"
-	"gyrum.ai/internal/advice"
+	"gyrum.ai/internal/system/machine"
+	"gyrum.ai/internal/util/advice"
 )
 
 // otherMachine returns a warning for each recorded fact about the machine that is no longer true. Roles may have used it.

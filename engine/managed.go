@@ -6,10 +6,10 @@ import (
 	"strings"
 	"sync"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/host/machine"
 	"gyrum.ai/engine/undo"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/system/machine"
 )
 
 // Declared returns a function that reports whether a resource of the host manages a thing, another catalog owns it, or the catalog

@@ -4,9 +4,9 @@ import (
 	"context"
 	"slices"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/internal/manualedit"
-	"gyrum.ai/internal/origin"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/record/manualedit"
+	"gyrum.ai/internal/record/origin"
 )
 
 // ManualEdits returns the resources in the report of a check that were edited on the host, with what the host has in their place.

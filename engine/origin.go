@@ -8,13 +8,13 @@ import (
 	"strings"
 	"sync"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/engine/internal/backend/livestate"
-	"gyrum.ai/engine/internal/history/baseline"
+	"gyrum.ai/engine/baseline"
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/engine/plugin"
-	"gyrum.ai/internal/origin"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/record/origin"
+	"gyrum.ai/internal/system/livestate"
+	"gyrum.ai/internal/util/canonical"
 )
 
 // hasBaseline reports whether the engine works on declared resources of a host that lasts.

@@ -7,11 +7,11 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/pkgdb"
-	"gyrum.ai/engine/internal/systemdpath"
 	"gyrum.ai/engine/journal"
-	"gyrum.ai/internal/verdict"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/format/systemdpath"
+	"gyrum.ai/internal/record/verdict"
+	"gyrum.ai/internal/system/pkgdb"
 )
 
 // ChangedService reports whether the items of an apply have changed the unit of a service, its package, or a file that it reads.

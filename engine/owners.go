@@ -3,8 +3,8 @@ package engine
 import (
 	"maps"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/history/baseline"
+	"gyrum.ai/engine/baseline"
+	"gyrum.ai/internal/drift"
 )
 
 // A thing belongs to the catalog that has declared it last. To all other catalogs, it is as if they ignored it.

@@ -6,11 +6,11 @@ import (
 	"slices"
 
 	"gyrum.ai/engine/apply"
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/internal/patch"
+	"gyrum.ai/engine/patch"
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/engine/status"
+	"gyrum.ai/internal/drift"
 )
 
 // planImages is PlanPatch for container images.

@@ -5,12 +5,12 @@ import (
 	"slices"
 
 	"gyrum.ai/engine/doctor"
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/files"
-	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/engine/status"
-	"gyrum.ai/internal/state"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/record/state"
+	"gyrum.ai/internal/system/files"
+	"gyrum.ai/internal/system/fsys"
 )
 
 // A port that is changed on the host first, and in the catalog afterwards, gets no apply that would

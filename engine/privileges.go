@@ -3,8 +3,8 @@ package engine
 import (
 	"slices"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/confine"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/system/confine"
 )
 
 // AllPrivileges is the most that Privileges returns, apart from confine.AnySocket.

@@ -2,7 +2,7 @@
 
 package engine
 
-import "gyrum.ai/engine/host/confine"
+import "gyrum.ai/internal/system/confine"
 
 var privileges = map[string]confine.Extra{
 	"nftables_state":    confine.Firewall,

@@ -11,18 +11,18 @@ import (
 	"slices"
 	"sync"
 
+	"gyrum.ai/engine/baseline"
 	"gyrum.ai/engine/catalog"
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/internal/backend/livestate"
-	"gyrum.ai/engine/internal/history/baseline"
-	"gyrum.ai/engine/internal/systemdpath"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/engine/undo"
-	"gyrum.ai/internal/subpath"
-	"gyrum.ai/internal/tool"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/format/systemdpath"
+	"gyrum.ai/internal/system/livestate"
+	"gyrum.ai/internal/util/canonical"
+	"gyrum.ai/internal/util/subpath"
+	"gyrum.ai/internal/util/tool"
 )
 
 // pruning is what the setting prune has added to the target.

@@ -8,13 +8,13 @@ import (
 	"time"
 
 	"gyrum.ai/engine/apply"
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/internal/backend/livestate"
-	"gyrum.ai/internal/runstate"
-	"gyrum.ai/internal/subpath"
-	"gyrum.ai/internal/verdict"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/record/runstate"
+	"gyrum.ai/internal/record/verdict"
+	"gyrum.ai/internal/system/livestate"
+	"gyrum.ai/internal/util/canonical"
+	"gyrum.ai/internal/util/subpath"
 )
 
 // successorPatience is how long a new service may take to listen before an old one returns.

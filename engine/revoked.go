@@ -8,14 +8,14 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/format/authorizedkeys"
-	"gyrum.ai/engine/internal/history/baseline"
-	"gyrum.ai/engine/internal/history/kinds"
+	"gyrum.ai/engine/baseline"
 	"gyrum.ai/engine/undo"
-	"gyrum.ai/internal/lazy"
-	"gyrum.ai/internal/leftover"
-	"gyrum.ai/internal/problem"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/format/authorizedkeys"
+	"gyrum.ai/internal/history/kinds"
+	"gyrum.ai/internal/record/leftover"
+	"gyrum.ai/internal/record/problem"
+	"gyrum.ai/internal/util/lazy"
 )
 
 // Access can outlast its revocation: as a copy of a key in another account, or as an open session.

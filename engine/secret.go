@@ -3,8 +3,8 @@ package engine
 import (
 	"context"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/secret"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/system/secret"
 )
 
 // Secret resolves a reference as an apply on this machine would.

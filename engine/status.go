@@ -7,12 +7,12 @@ import (
 	"slices"
 
 	"gyrum.ai/engine/apply"
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/engine/status"
-	"gyrum.ai/internal/leftover"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/record/leftover"
+	"gyrum.ai/internal/system/fsys"
 )
 
 // rememberApply records an apply in the host's status. An apply of some resources can make a restart or a command due that it does not

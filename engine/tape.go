@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"gyrum.ai/engine/catalog"
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/engine/plugin/tape"
+	"gyrum.ai/internal/drift"
 )
 
 // Record does what Check does, and also returns a tape: the questions that the plugins asked the host, with its replies.

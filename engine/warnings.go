@@ -9,14 +9,14 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/backend/nftables"
-	"gyrum.ai/engine/internal/history/kinds"
-	"gyrum.ai/engine/internal/manifest/declares"
-	"gyrum.ai/engine/internal/systemdpath"
 	"gyrum.ai/engine/plan"
-	"gyrum.ai/internal/lazy"
-	"gyrum.ai/internal/problem"
+	"gyrum.ai/internal/backend/nftables"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/format/systemdpath"
+	"gyrum.ai/internal/history/kinds"
+	"gyrum.ai/internal/manifest/declares"
+	"gyrum.ai/internal/record/problem"
+	"gyrum.ai/internal/util/lazy"
 )
 
 const reasonDropIn = "undeclared-drop-in"

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sync"
 
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/drift"
 )
 
 // Watched says where a change on the host concerns a resource.

@@ -4,12 +4,12 @@ import (
 	"context"
 	"errors"
 
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/containers"
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/internal/backend/health"
-	"gyrum.ai/engine/internal/containers"
-	"gyrum.ai/internal/runstate"
-	"gyrum.ai/internal/verdict"
+	"gyrum.ai/engine/host/health"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/record/runstate"
+	"gyrum.ai/internal/record/verdict"
 )
 
 // This file finds the services that a change has left running with wrong answers.

@@ -16,12 +16,12 @@ import (
 	"testing"
 	"time"
 
-	"gyrum.ai/cmd/gyrum-hub/internal/webhook"
-	"gyrum.ai/fleet/approval"
-	"gyrum.ai/fleet/filter"
-	"gyrum.ai/fleet/message"
-	"gyrum.ai/fleet/signature/signaturetest"
-	"gyrum.ai/fleet/view"
+	"gyrum.ai/app/hub/webhook"
+	"gyrum.ai/app/protocol/approval"
+	"gyrum.ai/app/protocol/message"
+	"gyrum.ai/app/protocol/signature/signaturetest"
+	"gyrum.ai/app/protocol/view"
+	"gyrum.ai/app/rollout/filter"
 )
 
 const testSecret = "a-secret"

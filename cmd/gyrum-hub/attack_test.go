@@ -8,18 +8,18 @@ import (
 	"testing"
 	"time"
 
+	"gyrum.ai/app/fleet/member"
+	"gyrum.ai/app/protocol/approval"
+	"gyrum.ai/app/protocol/invite"
+	"gyrum.ai/app/protocol/message"
+	"gyrum.ai/app/protocol/pipe"
+	"gyrum.ai/app/protocol/signature"
+	"gyrum.ai/app/protocol/signature/signaturetest"
+	"gyrum.ai/app/protocol/view"
+	"gyrum.ai/app/rollout/filter"
 	"gyrum.ai/engine/host/hosttest"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/plan"
-	"gyrum.ai/fleet/approval"
-	"gyrum.ai/fleet/filter"
-	"gyrum.ai/fleet/invite"
-	"gyrum.ai/fleet/member"
-	"gyrum.ai/fleet/message"
-	"gyrum.ai/fleet/pipe"
-	"gyrum.ai/fleet/signature"
-	"gyrum.ai/fleet/signature/signaturetest"
-	"gyrum.ai/fleet/view"
 )
 
 // everybody lets all hosts change and waits until they have.

@@ -14,15 +14,15 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum-hub/internal/backup"
-	"gyrum.ai/cmd/gyrum-hub/internal/broker"
-	"gyrum.ai/cmd/gyrum-hub/internal/fleet"
-	"gyrum.ai/cmd/gyrum-hub/internal/keys"
-	"gyrum.ai/cmd/gyrum-hub/internal/store"
-	"gyrum.ai/cmd/gyrum-hub/internal/webhook"
-	"gyrum.ai/fleet/message"
-	"gyrum.ai/fleet/view"
-	"gyrum.ai/internal/atomicfile"
+	"gyrum.ai/app/hub/backup"
+	"gyrum.ai/app/hub/broker"
+	"gyrum.ai/app/hub/fleet"
+	"gyrum.ai/app/hub/keys"
+	"gyrum.ai/app/hub/store"
+	"gyrum.ai/app/hub/webhook"
+	"gyrum.ai/app/protocol/message"
+	"gyrum.ai/app/protocol/view"
+	"gyrum.ai/internal/util/atomicfile"
 )
 
 func newBackupCmd(f *flags) *cobra.Command {

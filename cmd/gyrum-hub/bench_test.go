@@ -18,17 +18,17 @@ import (
 
 	"github.com/nats-io/nats.go"
 
-	"gyrum.ai/cmd/gyrum-hub/internal/fleet"
+	"gyrum.ai/app/hub/fleet"
+	"gyrum.ai/app/protocol/message"
+	"gyrum.ai/app/protocol/signature/signaturetest"
+	"gyrum.ai/app/protocol/view"
+	"gyrum.ai/app/rollout/filter"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/host/hosttest"
 	"gyrum.ai/engine/plugin/tape"
-	"gyrum.ai/fleet/filter"
-	"gyrum.ai/fleet/message"
-	"gyrum.ai/fleet/signature/signaturetest"
-	"gyrum.ai/fleet/view"
-	"gyrum.ai/internal/poll"
-	"gyrum.ai/internal/seed"
+	"gyrum.ai/internal/util/poll"
+	"gyrum.ai/internal/util/seed"
 	"gyrum.ai/plugins"
 )
 

@@ -10,12 +10,12 @@ import (
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 
-	"gyrum.ai/fleet/approval"
-	"gyrum.ai/fleet/filter"
-	"gyrum.ai/fleet/member"
-	"gyrum.ai/fleet/message"
-	"gyrum.ai/fleet/view"
-	"gyrum.ai/internal/verdict"
+	"gyrum.ai/app/fleet/member"
+	"gyrum.ai/app/protocol/approval"
+	"gyrum.ai/app/protocol/message"
+	"gyrum.ai/app/protocol/view"
+	"gyrum.ai/app/rollout/filter"
+	"gyrum.ai/internal/record/verdict"
 )
 
 func (b *browser) degradedHost(s *simulated) {

@@ -20,10 +20,10 @@ import (
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 
+	"gyrum.ai/app/protocol/view"
+	"gyrum.ai/app/rollout/filter"
 	"gyrum.ai/engine"
-	"gyrum.ai/fleet/filter"
-	"gyrum.ai/fleet/view"
-	"gyrum.ai/internal/poll"
+	"gyrum.ai/internal/util/poll"
 )
 
 const (

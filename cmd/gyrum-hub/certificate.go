@@ -10,7 +10,7 @@ import (
 	"slices"
 	"time"
 
-	"gyrum.ai/fleet/message"
+	"gyrum.ai/app/protocol/message"
 )
 
 // shownCertificate is the certificate for browsers. err says why the files on disk have not replaced it.

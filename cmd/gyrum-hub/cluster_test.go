@@ -18,13 +18,13 @@ import (
 	"testing"
 	"time"
 
-	"gyrum.ai/cmd/gyrum-hub/internal/keys"
-	"gyrum.ai/cmd/gyrum-hub/internal/store"
+	"gyrum.ai/app/hub/keys"
+	"gyrum.ai/app/hub/store"
+	"gyrum.ai/app/protocol/approval"
+	"gyrum.ai/app/protocol/message"
+	"gyrum.ai/app/protocol/view"
+	"gyrum.ai/app/rollout/filter"
 	"gyrum.ai/engine/catalog"
-	"gyrum.ai/fleet/approval"
-	"gyrum.ai/fleet/filter"
-	"gyrum.ai/fleet/message"
-	"gyrum.ai/fleet/view"
 )
 
 // clusters limits how many NATS clusters run at once. Servers that get too little CPU time lose their quorum.

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"gyrum.ai/cmd/gyrum-hub/internal/web"
-	"gyrum.ai/cmd/gyrum-hub/internal/webhook"
+	"gyrum.ai/app/hub/web"
+	"gyrum.ai/app/hub/webhook"
 	"gyrum.ai/engine/catalog"
 )
 

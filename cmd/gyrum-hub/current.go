@@ -7,7 +7,7 @@ import (
 
 	"github.com/nats-io/nats.go"
 
-	"gyrum.ai/fleet/message"
+	"gyrum.ai/app/protocol/message"
 )
 
 // catchUp is how long the hub may take to read what is stored before its view counts as stale. It is longer than a failover in the store.

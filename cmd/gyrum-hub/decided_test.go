@@ -6,12 +6,12 @@ import (
 	"path/filepath"
 	"sync/atomic"
 
-	"gyrum.ai/cmd/gyrum-hub/internal/fleet"
-	"gyrum.ai/fleet/approval"
-	"gyrum.ai/fleet/member"
-	"gyrum.ai/fleet/message"
-	"gyrum.ai/fleet/pipe"
-	"gyrum.ai/internal/poll"
+	"gyrum.ai/app/fleet/member"
+	"gyrum.ai/app/hub/fleet"
+	"gyrum.ai/app/protocol/approval"
+	"gyrum.ai/app/protocol/message"
+	"gyrum.ai/app/protocol/pipe"
+	"gyrum.ai/internal/util/poll"
 )
 
 // A test that expects nothing to happen first waits until the hub or the host has decided. After a sleep, it would pass on a slow machine

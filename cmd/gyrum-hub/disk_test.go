@@ -8,14 +8,14 @@ import (
 	"testing"
 	"time"
 
-	"gyrum.ai/cmd/gyrum-hub/internal/store"
+	"gyrum.ai/app/hub/store"
+	"gyrum.ai/app/protocol/approval"
+	"gyrum.ai/app/protocol/message"
+	"gyrum.ai/app/protocol/view"
+	"gyrum.ai/app/rollout/filter"
 	"gyrum.ai/engine/host/hosttest"
 	"gyrum.ai/engine/pause"
-	"gyrum.ai/fleet/approval"
-	"gyrum.ai/fleet/filter"
-	"gyrum.ai/fleet/message"
-	"gyrum.ai/fleet/view"
-	"gyrum.ai/internal/poll"
+	"gyrum.ai/internal/util/poll"
 )
 
 // A disk with hundreds of free gigabytes is not full, however large it is.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum-hub/internal/keys"
+	"gyrum.ai/app/hub/keys"
 )
 
 func newNATSConfigCmd(f *flags) *cobra.Command {

@@ -11,10 +11,10 @@ import (
 
 	"github.com/nats-io/nats.go"
 
-	"gyrum.ai/cmd/gyrum-hub/internal/fleet"
-	"gyrum.ai/cmd/gyrum-hub/internal/store"
-	"gyrum.ai/fleet/message"
-	"gyrum.ai/fleet/view"
+	"gyrum.ai/app/hub/fleet"
+	"gyrum.ai/app/hub/store"
+	"gyrum.ai/app/protocol/message"
+	"gyrum.ai/app/protocol/view"
 )
 
 const (

@@ -13,10 +13,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum-hub/internal/web"
-	"gyrum.ai/fleet/view"
-	"gyrum.ai/internal/atomicfile"
-	"gyrum.ai/internal/tool"
+	"gyrum.ai/app/hub/web"
+	"gyrum.ai/app/protocol/view"
+	"gyrum.ai/internal/util/atomicfile"
+	"gyrum.ai/internal/util/tool"
 )
 
 func newInitCmd(f *flags) *cobra.Command {

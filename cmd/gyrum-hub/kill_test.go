@@ -17,17 +17,17 @@ import (
 
 	"github.com/nats-io/nats.go"
 
-	"gyrum.ai/cmd/gyrum-hub/internal/broker"
-	"gyrum.ai/cmd/gyrum-hub/internal/keys"
-	"gyrum.ai/cmd/gyrum-hub/internal/store"
+	"gyrum.ai/app/fleet/member"
+	"gyrum.ai/app/hub/broker"
+	"gyrum.ai/app/hub/keys"
+	"gyrum.ai/app/hub/store"
+	"gyrum.ai/app/protocol/message"
+	"gyrum.ai/app/protocol/view"
+	"gyrum.ai/app/rollout/filter"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/host/hosttest"
-	"gyrum.ai/fleet/filter"
-	"gyrum.ai/fleet/member"
-	"gyrum.ai/fleet/message"
-	"gyrum.ai/fleet/view"
-	"gyrum.ai/internal/poll"
-	"gyrum.ai/internal/seed"
+	"gyrum.ai/internal/util/poll"
+	"gyrum.ai/internal/util/seed"
 	"gyrum.ai/plugins"
 )
 

@@ -10,12 +10,12 @@ import (
 	"testing"
 	"time"
 
+	"gyrum.ai/app/protocol/message"
+	"gyrum.ai/app/protocol/release"
+	"gyrum.ai/app/protocol/view"
+	"gyrum.ai/app/rollout/filter"
 	"gyrum.ai/engine/catalog"
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/fleet/filter"
-	"gyrum.ai/fleet/message"
-	"gyrum.ai/fleet/release"
-	"gyrum.ai/fleet/view"
+	"gyrum.ai/internal/drift"
 )
 
 func TestLargeSourcesReachAHost(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"gyrum.ai/engine/plugin"
-	"gyrum.ai/internal/poll"
+	"gyrum.ai/internal/util/poll"
 )
 
 // cacheDir has the compiled plugins for all tests.

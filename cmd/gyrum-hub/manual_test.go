@@ -18,11 +18,11 @@ import (
 	"testing"
 	"time"
 
-	"gyrum.ai/cmd/gyrum-hub/internal/keys"
-	"gyrum.ai/fleet/filter"
-	"gyrum.ai/fleet/message"
-	"gyrum.ai/fleet/pipe"
-	"gyrum.ai/fleet/view"
+	"gyrum.ai/app/hub/keys"
+	"gyrum.ai/app/protocol/message"
+	"gyrum.ai/app/protocol/pipe"
+	"gyrum.ai/app/protocol/view"
+	"gyrum.ai/app/rollout/filter"
 )
 
 // TestOperationsManual follows docs/hub/operations.md and docs/hub/alerts.md. The host can reach only nginx: the embedded NATS server

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"testing"
 
-	"gyrum.ai/cmd/gyrum-hub/internal/store"
-	"gyrum.ai/fleet/filter"
-	"gyrum.ai/fleet/message"
+	"gyrum.ai/app/hub/store"
+	"gyrum.ai/app/protocol/message"
+	"gyrum.ai/app/rollout/filter"
 )
 
 // Hosts whose names differ only in the domain stay apart, although NATS splits subjects at dots.

@@ -17,9 +17,9 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
 
-	"gyrum.ai/cmd/gyrum-hub/internal/broker"
-	"gyrum.ai/cmd/gyrum-hub/internal/keys"
-	"gyrum.ai/internal/poll"
+	"gyrum.ai/app/hub/broker"
+	"gyrum.ai/app/hub/keys"
+	"gyrum.ai/internal/util/poll"
 )
 
 const (

@@ -18,8 +18,8 @@ import (
 	"github.com/coreos/go-oidc/v3/oidc"
 	"github.com/coreos/go-oidc/v3/oidc/oidctest"
 
-	"gyrum.ai/cmd/gyrum-hub/internal/web"
-	"gyrum.ai/fleet/view"
+	"gyrum.ai/app/hub/web"
+	"gyrum.ai/app/protocol/view"
 )
 
 // mockProvider signs everybody in, with these JSON members in the ID token and in the user info.

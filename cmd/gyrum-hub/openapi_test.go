@@ -14,10 +14,10 @@ import (
 
 	"github.com/santhosh-tekuri/jsonschema/v6"
 
-	"gyrum.ai/cmd/gyrum-hub/internal/web"
-	"gyrum.ai/fleet/filter"
-	"gyrum.ai/fleet/member"
-	"gyrum.ai/fleet/view"
+	"gyrum.ai/app/fleet/member"
+	"gyrum.ai/app/hub/web"
+	"gyrum.ai/app/protocol/view"
+	"gyrum.ai/app/rollout/filter"
 )
 
 const openAPIFile = "../../docs/reference/openapi.json"

@@ -13,13 +13,13 @@ import (
 	"testing"
 	"time"
 
-	"gyrum.ai/cmd/gyrum-hub/internal/fleet"
-	"gyrum.ai/cmd/gyrum-hub/internal/keys"
-	"gyrum.ai/cmd/gyrum-hub/internal/store"
+	"gyrum.ai/app/hub/fleet"
+	"gyrum.ai/app/hub/keys"
+	"gyrum.ai/app/hub/store"
+	"gyrum.ai/app/protocol/message"
+	"gyrum.ai/app/protocol/view"
+	"gyrum.ai/app/rollout/filter"
 	"gyrum.ai/engine/catalog"
-	"gyrum.ai/fleet/filter"
-	"gyrum.ai/fleet/message"
-	"gyrum.ai/fleet/view"
 )
 
 func localConfig() *config {

@@ -4,9 +4,9 @@ import (
 	"maps"
 	"testing"
 
-	"gyrum.ai/fleet/filter"
-	"gyrum.ai/fleet/view"
-	"gyrum.ai/internal/origin"
+	"gyrum.ai/app/protocol/view"
+	"gyrum.ai/app/rollout/filter"
+	"gyrum.ai/internal/record/origin"
 )
 
 func TestTheHubTellsAManualEditFromAChangeOfTheCatalog(t *testing.T) {

@@ -19,10 +19,10 @@ import (
 	"github.com/zitadel/oidc/v3/example/server/exampleop"
 	"github.com/zitadel/oidc/v3/example/server/storage"
 
-	"gyrum.ai/cmd/gyrum-hub/internal/web"
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/fleet/filter"
-	"gyrum.ai/fleet/view"
+	"gyrum.ai/app/hub/web"
+	"gyrum.ai/app/protocol/view"
+	"gyrum.ai/app/rollout/filter"
+	"gyrum.ai/internal/drift"
 )
 
 // client is a browser without scripts.

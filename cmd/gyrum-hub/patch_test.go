@@ -9,11 +9,11 @@ import (
 	"testing"
 	"time"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/fleet/approval"
-	"gyrum.ai/fleet/filter"
-	"gyrum.ai/fleet/member"
-	"gyrum.ai/fleet/view"
+	"gyrum.ai/app/fleet/member"
+	"gyrum.ai/app/protocol/approval"
+	"gyrum.ai/app/protocol/view"
+	"gyrum.ai/app/rollout/filter"
+	"gyrum.ai/internal/drift"
 )
 
 // patchFleet has hosts that count their patches, each of which schedules a reboot. Real patches run in tools/tests/packaging.

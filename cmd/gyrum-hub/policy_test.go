@@ -7,11 +7,11 @@ import (
 	"testing"
 	"time"
 
+	"gyrum.ai/app/protocol/release"
+	"gyrum.ai/app/protocol/signature"
+	"gyrum.ai/app/protocol/signature/signaturetest"
+	"gyrum.ai/app/protocol/view"
 	"gyrum.ai/engine"
-	"gyrum.ai/fleet/release"
-	"gyrum.ai/fleet/signature"
-	"gyrum.ai/fleet/signature/signaturetest"
-	"gyrum.ai/fleet/view"
 )
 
 // publishPolicy publishes the catalog with a new policy that follows status, whether or not these keys are enough. Without keys, it

@@ -14,9 +14,9 @@ import (
 
 	"github.com/nats-io/nats.go"
 
-	"gyrum.ai/cmd/gyrum-hub/internal/store"
-	"gyrum.ai/fleet/message"
-	"gyrum.ai/internal/poll"
+	"gyrum.ai/app/hub/store"
+	"gyrum.ai/app/protocol/message"
+	"gyrum.ai/internal/util/poll"
 )
 
 // TestPowerCutsLoseNoReport cuts the power of a hub at several moments. The hub's folder is on a file system in an image. At each moment, the image

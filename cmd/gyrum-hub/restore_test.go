@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"gyrum.ai/fleet/filter"
-	"gyrum.ai/fleet/view"
+	"gyrum.ai/app/protocol/view"
+	"gyrum.ai/app/rollout/filter"
 )
 
 func TestHostsAreUnknownAfterARestore(t *testing.T) {

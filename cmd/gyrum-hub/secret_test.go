@@ -7,10 +7,10 @@ import (
 	"testing"
 	"time"
 
-	"gyrum.ai/fleet/invite"
-	"gyrum.ai/fleet/member"
-	"gyrum.ai/fleet/pipe"
-	"gyrum.ai/fleet/signature"
+	"gyrum.ai/app/fleet/member"
+	"gyrum.ai/app/protocol/invite"
+	"gyrum.ai/app/protocol/pipe"
+	"gyrum.ai/app/protocol/signature"
 )
 
 func TestSecretFetchesHostKeysFromTheCatalogsHub(t *testing.T) {

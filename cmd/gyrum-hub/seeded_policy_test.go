@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/fleet/release"
-	"gyrum.ai/fleet/signature/signaturetest"
-	"gyrum.ai/fleet/view"
+	"gyrum.ai/app/protocol/release"
+	"gyrum.ai/app/protocol/signature/signaturetest"
+	"gyrum.ai/app/protocol/view"
 )
 
 const twoPeople = "approvals: {people: 2}\n"

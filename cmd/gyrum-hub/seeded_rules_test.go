@@ -8,11 +8,11 @@ import (
 	"strings"
 	"time"
 
+	"gyrum.ai/app/protocol/approval"
+	"gyrum.ai/app/protocol/view"
+	"gyrum.ai/app/rollout/filter"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/plugin/tape"
-	"gyrum.ai/fleet/approval"
-	"gyrum.ai/fleet/filter"
-	"gyrum.ai/fleet/view"
 )
 
 func (h *testHost) contents() string {

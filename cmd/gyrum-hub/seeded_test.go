@@ -13,18 +13,18 @@ import (
 	"testing"
 	"time"
 
+	"gyrum.ai/app/fleet/member"
+	"gyrum.ai/app/protocol/approval"
+	"gyrum.ai/app/protocol/signature"
+	"gyrum.ai/app/protocol/signature/signaturetest"
+	"gyrum.ai/app/protocol/view"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/apply"
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/plan"
-	"gyrum.ai/fleet/approval"
-	"gyrum.ai/fleet/member"
-	"gyrum.ai/fleet/signature"
-	"gyrum.ai/fleet/signature/signaturetest"
-	"gyrum.ai/fleet/view"
-	"gyrum.ai/internal/seed"
-	"gyrum.ai/internal/verdict"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/record/verdict"
+	"gyrum.ai/internal/util/seed"
 )
 
 var fleetSeeds = flag.Int("fleet-seeds", 4, "the number of seeds for TestRandomFleets")

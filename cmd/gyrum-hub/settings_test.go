@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"gyrum.ai/fleet/signature/signaturetest"
+	"gyrum.ai/app/protocol/signature/signaturetest"
 )
 
 var update = flag.Bool("update", false, "rewrite docs/hub/config.md")

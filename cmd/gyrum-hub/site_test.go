@@ -12,8 +12,8 @@ import (
 	"syscall"
 	"testing"
 
-	"gyrum.ai/fleet/gyrum-link/network"
-	"gyrum.ai/fleet/pipe"
+	"gyrum.ai/app/fleet/network"
+	"gyrum.ai/app/protocol/pipe"
 )
 
 // serveAsProgram makes the test binary act as the program whose name it was called by.

@@ -1,6 +1,6 @@
 package main
 
-import "gyrum.ai/internal/verdict"
+import "gyrum.ai/internal/record/verdict"
 
 // The functions in this file return snapshots in the form that package doctor gives them on a real host.
 

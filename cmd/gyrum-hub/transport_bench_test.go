@@ -11,10 +11,10 @@ import (
 	"testing"
 	"time"
 
-	"gyrum.ai/cmd/gyrum-hub/internal/keys"
-	"gyrum.ai/fleet/gyrum-link/network"
-	"gyrum.ai/fleet/message"
-	"gyrum.ai/fleet/pipe"
+	"gyrum.ai/app/fleet/network"
+	"gyrum.ai/app/hub/keys"
+	"gyrum.ai/app/protocol/message"
+	"gyrum.ai/app/protocol/pipe"
 )
 
 // BenchmarkTransports connects 10,000 hosts to a hub process, over the NATS port and then over the HTTPS port. In each iteration, the hub

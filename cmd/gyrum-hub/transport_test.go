@@ -24,11 +24,11 @@ import (
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nkeys"
 
-	"gyrum.ai/cmd/gyrum-hub/internal/keys"
-	"gyrum.ai/fleet/gyrum-link/network"
-	"gyrum.ai/fleet/message"
-	"gyrum.ai/fleet/pipe"
-	"gyrum.ai/internal/poll"
+	"gyrum.ai/app/fleet/network"
+	"gyrum.ai/app/hub/keys"
+	"gyrum.ai/app/protocol/message"
+	"gyrum.ai/app/protocol/pipe"
+	"gyrum.ai/internal/util/poll"
 )
 
 // natsLink is gyrum-link, in this process or in another.

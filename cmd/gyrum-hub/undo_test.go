@@ -9,14 +9,14 @@ import (
 	"testing"
 	"time"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/fleet/approval"
-	"gyrum.ai/fleet/filter"
-	"gyrum.ai/fleet/member"
-	"gyrum.ai/fleet/signature"
-	"gyrum.ai/fleet/signature/signaturetest"
-	"gyrum.ai/fleet/view"
-	"gyrum.ai/internal/verdict"
+	"gyrum.ai/app/fleet/member"
+	"gyrum.ai/app/protocol/approval"
+	"gyrum.ai/app/protocol/signature"
+	"gyrum.ai/app/protocol/signature/signaturetest"
+	"gyrum.ai/app/protocol/view"
+	"gyrum.ai/app/rollout/filter"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/record/verdict"
 )
 
 // guardedFleet has a two-person rule, and hosts that count the undos they would start. Real undos run in tools/tests/packaging.

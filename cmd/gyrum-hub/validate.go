@@ -13,11 +13,11 @@ import (
 	"strings"
 	"time"
 
-	"gyrum.ai/cmd/gyrum-hub/internal/broker"
-	"gyrum.ai/cmd/gyrum-hub/internal/webhook"
+	"gyrum.ai/app/hub/broker"
+	"gyrum.ai/app/hub/webhook"
+	"gyrum.ai/app/protocol/signature"
+	"gyrum.ai/app/protocol/view"
 	"gyrum.ai/engine/catalog"
-	"gyrum.ai/fleet/signature"
-	"gyrum.ai/fleet/view"
 )
 
 // at prefixes an error with the file, line and key of a setting. A missing key has the line of its parent. It returns nil for nil.

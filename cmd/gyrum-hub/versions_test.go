@@ -6,11 +6,11 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/fleet/approval"
-	"gyrum.ai/fleet/filter"
-	"gyrum.ai/fleet/member"
-	"gyrum.ai/fleet/view"
-	"gyrum.ai/internal/compat"
+	"gyrum.ai/app/fleet/member"
+	"gyrum.ai/app/protocol/approval"
+	"gyrum.ai/app/protocol/view"
+	"gyrum.ai/app/rollout/filter"
+	"gyrum.ai/internal/util/compat"
 )
 
 func TestARolloutLeavesOutAHostThatIsTooOld(t *testing.T) {

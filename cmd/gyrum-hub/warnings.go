@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"gyrum.ai/cmd/gyrum-hub/internal/broker"
-	"gyrum.ai/fleet/view"
+	"gyrum.ai/app/hub/broker"
+	"gyrum.ai/app/protocol/view"
 )
 
 // expiryWarning is how long before its expiry a certificate is reported, unless that is more than a quarter of its lifetime.

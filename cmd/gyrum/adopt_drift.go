@@ -5,8 +5,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/adopt/keeping"
-	"gyrum.ai/cmd/gyrum/internal/ui/term"
+	"gyrum.ai/app/adopt/keeping"
+	"gyrum.ai/app/ui/term"
 )
 
 // driftHelp describes --drift for adopt and ssh adopt.

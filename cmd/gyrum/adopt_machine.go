@@ -6,9 +6,9 @@ import (
 	"io/fs"
 	"os"
 
-	"gyrum.ai/cmd/gyrum/internal/adopt/adoption"
+	"gyrum.ai/app/adopt"
 	"gyrum.ai/engine/catalog"
-	"gyrum.ai/engine/host/machine"
+	"gyrum.ai/internal/system/machine"
 )
 
 // adoptMachine writes the facts about this machine into the host's record.
@@ -34,7 +34,7 @@ func (p *program) adoptMachine() error {
 	if _, found := catalog.Document(name, raw); p.printFindings(found) > 0 {
 		return fmt.Errorf("%s was not changed, because it has errors", name)
 	}
-	changed, err := adoption.StoreFacts(root, name, facts)
+	changed, err := adopt.StoreFacts(root, name, facts)
 	switch {
 	case err != nil:
 		return err

@@ -8,13 +8,13 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"gyrum.ai/cmd/gyrum/internal/adopt/adoption"
-	"gyrum.ai/cmd/gyrum/internal/adopt/ansiblerun"
-	"gyrum.ai/cmd/gyrum/internal/ui/exit"
-	"gyrum.ai/cmd/gyrum/internal/ui/term"
-	"gyrum.ai/cmd/gyrum/internal/ui/text"
+	"gyrum.ai/app/adopt"
+	"gyrum.ai/app/adopt/ansiblerun"
+	"gyrum.ai/app/ui/exit"
+	"gyrum.ai/app/ui/term"
+	"gyrum.ai/app/ui/text"
 	"gyrum.ai/engine/catalog"
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/drift"
 )
 
 // ansibleFlags are --run and the flags that it passes to Ansible.
@@ -96,7 +96,7 @@ func (p *program) adoptByRunning(cmd *cobra.Command, path string, a *ansibleFlag
 	return err
 }
 
-func printMigration(out io.Writer, both string, written *adoption.Result, m *ansiblerun.Result) {
+func printMigration(out io.Writer, both string, written *adopt.Result, m *ansiblerun.Result) {
 	for _, name := range written.Written {
 		fmt.Fprintln(out, "wrote", name)
 	}

@@ -5,8 +5,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/adopt/adoption"
-	"gyrum.ai/engine/rehearse"
+	"gyrum.ai/app/adopt"
+	"gyrum.ai/app/rehearse"
 )
 
 const watchFlag = "watch"
@@ -45,7 +45,7 @@ func checkWatch(cmd *cobra.Command) error {
 }
 
 // adoptWatched completes an adoption if --watch asks for that.
-func (p *program) adoptWatched(cmd *cobra.Command, host string, result *adoption.Result) error {
+func (p *program) adoptWatched(cmd *cobra.Command, host string, result *adopt.Result) error {
 	if !wantsWatch(cmd) {
 		return nil
 	}

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/internal/advice"
+	"gyrum.ai/internal/util/advice"
 )
 
 // notOverSSH matches the files whose messages no controller relays, with the reason.

@@ -8,13 +8,13 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/fleet/hostagent"
-	"gyrum.ai/cmd/gyrum/internal/local"
-	"gyrum.ai/cmd/gyrum/internal/ui/exit"
-	"gyrum.ai/cmd/gyrum/internal/ui/text"
-	"gyrum.ai/engine/agent"
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/fleet/member"
+	"gyrum.ai/app/agent"
+	"gyrum.ai/app/change/local"
+	"gyrum.ai/app/fleet/hostagent"
+	"gyrum.ai/app/fleet/member"
+	"gyrum.ai/app/ui/exit"
+	"gyrum.ai/app/ui/text"
+	"gyrum.ai/internal/drift"
 )
 
 func newAgentCmd(p *program) *cobra.Command {

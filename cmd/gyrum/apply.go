@@ -10,12 +10,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/change"
-	"gyrum.ai/cmd/gyrum/internal/ssh/remote"
-	"gyrum.ai/cmd/gyrum/internal/ui/exit"
-	"gyrum.ai/cmd/gyrum/internal/ui/term"
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/internal/problem"
+	"gyrum.ai/app/change"
+	"gyrum.ai/app/ssh/remote"
+	"gyrum.ai/app/ui/exit"
+	"gyrum.ai/app/ui/term"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/record/problem"
 )
 
 const renameHelp = "let a machine that was applied as another host take the name of this record"

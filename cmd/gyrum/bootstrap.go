@@ -11,13 +11,13 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/change"
-	"gyrum.ai/cmd/gyrum/internal/local"
-	"gyrum.ai/engine/bootstrap"
+	"gyrum.ai/app/change"
+	"gyrum.ai/app/change/bootstrap"
+	"gyrum.ai/app/change/local"
 	"gyrum.ai/engine/catalog"
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/host/own"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/system/fsys"
+	"gyrum.ai/internal/system/own"
 )
 
 // bootstrapFlags are the flags of bootstrap.

@@ -9,16 +9,16 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/cmd/gyrum/internal/ssh/ledger"
-	"gyrum.ai/cmd/gyrum/internal/ssh/remote"
-	"gyrum.ai/cmd/gyrum/internal/ssh/serve"
-	"gyrum.ai/cmd/gyrum/internal/ui/exit"
-	"gyrum.ai/cmd/gyrum/internal/ui/text"
+	"gyrum.ai/app/rollout/ledger"
+	"gyrum.ai/app/ssh/remote"
+	"gyrum.ai/app/ssh/serve"
+	"gyrum.ai/app/ui/exit"
+	"gyrum.ai/app/ui/text"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/catalog"
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/internal/advice"
-	"gyrum.ai/internal/leftover"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/record/leftover"
+	"gyrum.ai/internal/util/advice"
 )
 
 // caller is whoever has started a command: a user of this machine, or the controller of gyrum ssh. A command does not ask which.

@@ -12,20 +12,20 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/change"
-	"gyrum.ai/cmd/gyrum/internal/local"
-	"gyrum.ai/cmd/gyrum/internal/rehearse/tapes"
-	"gyrum.ai/cmd/gyrum/internal/ssh/ledger"
-	"gyrum.ai/cmd/gyrum/internal/ui/exit"
-	"gyrum.ai/cmd/gyrum/internal/ui/filediff"
-	"gyrum.ai/cmd/gyrum/internal/ui/text"
+	"gyrum.ai/app/author/tapes"
+	"gyrum.ai/app/change"
+	"gyrum.ai/app/change/local"
+	"gyrum.ai/app/rollout/ledger"
+	"gyrum.ai/app/ui/exit"
+	"gyrum.ai/app/ui/filediff"
+	"gyrum.ai/app/ui/text"
 	"gyrum.ai/engine"
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/status"
-	"gyrum.ai/internal/leftover"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/record/leftover"
+	"gyrum.ai/internal/system/fsys"
 )
 
 func newCheckCmd(p *program) *cobra.Command {

@@ -7,20 +7,20 @@ import (
 	"io"
 	"os"
 
-	"gyrum.ai/cmd/gyrum/internal/adopt/ansiblerun"
-	"gyrum.ai/cmd/gyrum/internal/change"
-	"gyrum.ai/cmd/gyrum/internal/fleet/hostagent"
-	"gyrum.ai/cmd/gyrum/internal/rehearse/dryrun"
-	"gyrum.ai/cmd/gyrum/internal/rehearse/fresh"
-	"gyrum.ai/cmd/gyrum/internal/rehearse/tapes"
-	"gyrum.ai/cmd/gyrum/internal/ssh/remote"
-	"gyrum.ai/cmd/gyrum/internal/ssh/schedule"
-	"gyrum.ai/cmd/gyrum/internal/ui/exit"
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/app/adopt/ansiblerun"
+	"gyrum.ai/app/agent/schedule"
+	"gyrum.ai/app/author/tapes"
+	"gyrum.ai/app/change"
+	"gyrum.ai/app/fleet/hostagent"
+	"gyrum.ai/app/rebuild"
+	"gyrum.ai/app/rehearse"
+	"gyrum.ai/app/rehearse/dryrun"
+	"gyrum.ai/app/ssh/remote"
+	"gyrum.ai/app/ui/exit"
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/host/preview"
 	"gyrum.ai/engine/plugin"
-	"gyrum.ai/engine/rehearse"
+	"gyrum.ai/internal/drift"
 )
 
 // child is one way in which gyrum executes itself. Installed units use some of the arguments, so those stay as they are.
@@ -46,9 +46,9 @@ var children = []child{
 	{plain: query("serve-postgres-query", host.ServePostgres)}, // gyrum-postgres@.service
 	{plain: query("serve-firewall-query", serveFirewall)},      // gyrum-firewall@.service
 	{argument: hostagent.PatchOrderArgument, values: 1, run: servePatchOrder},
-	{argument: fresh.ExamineArgument, run: serveFreshExamination},
-	{argument: fresh.InventoryArgument, run: func(ctx context.Context, p *program, skip []string) error {
-		return fresh.PrintInventory(ctx, skip, p.in, p.out.f)
+	{argument: rebuild.ExamineArgument, run: serveFreshExamination},
+	{argument: rebuild.InventoryArgument, run: func(ctx context.Context, p *program, skip []string) error {
+		return rebuild.PrintInventory(ctx, skip, p.in, p.out.f)
 	}},
 	{argument: schedule.Argument, values: 1, run: serveSchedule}, // gyrum-schedule.service
 	{argument: scheduledCheckChild, values: 2, run: serveScheduledCheck},
@@ -59,7 +59,7 @@ var children = []child{
 	}},
 	{argument: remote.JobArgument, run: serveJob},
 	{argument: change.SecretsArgument, values: 1, run: runWithSecrets}, // a rehearsal over SSH
-	{argument: fresh.ReleaseArgument, values: 2, run: func(ctx context.Context, p *program, args []string) error {
+	{argument: rebuild.ReleaseArgument, values: 2, run: func(ctx context.Context, p *program, args []string) error {
 		p.release = args[0]
 		return runWithSecrets(ctx, p, args[1:])
 	}},

@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/ui/explain"
+	"gyrum.ai/app/author/explain"
 	"gyrum.ai/engine/catalog"
 )
 

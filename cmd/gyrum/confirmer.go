@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"strings"
 
-	"gyrum.ai/cmd/gyrum/internal/ui/term"
-	"gyrum.ai/engine/agent"
+	"gyrum.ai/app/agent"
+	"gyrum.ai/app/ui/term"
 	"gyrum.ai/engine/journal"
 )
 

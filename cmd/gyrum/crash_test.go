@@ -7,7 +7,7 @@ import (
 	"runtime/debug"
 	"time"
 
-	"gyrum.ai/cmd/gyrum/internal/ui/exit"
+	"gyrum.ai/app/ui/exit"
 )
 
 // crash is a program that crashes in the way that its argument names, with gyrum's settings.

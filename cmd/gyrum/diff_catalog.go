@@ -7,14 +7,14 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/ui/exit"
-	"gyrum.ai/cmd/gyrum/internal/ui/filediff"
-	"gyrum.ai/cmd/gyrum/internal/ui/text"
+	"gyrum.ai/app/ui/exit"
+	"gyrum.ai/app/ui/filediff"
+	"gyrum.ai/app/ui/text"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/catalog/compare"
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/internal/advice"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/util/advice"
 )
 
 const formatMarkdown = "markdown"

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/cmd/gyrum/internal/ui/filediff"
+	"gyrum.ai/app/ui/filediff"
 	"gyrum.ai/engine/catalog/compare"
 )
 

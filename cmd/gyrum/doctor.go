@@ -11,16 +11,16 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/local"
-	"gyrum.ai/cmd/gyrum/internal/ui/exit"
-	"gyrum.ai/cmd/gyrum/internal/ui/text"
+	"gyrum.ai/app/change/local"
+	"gyrum.ai/app/ui/exit"
+	"gyrum.ai/app/ui/text"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/doctor"
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/status"
-	"gyrum.ai/internal/advice"
-	"gyrum.ai/internal/problem"
-	"gyrum.ai/internal/verdict"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/record/problem"
+	"gyrum.ai/internal/record/verdict"
+	"gyrum.ai/internal/util/advice"
 )
 
 const doctorFindings = `  - failed or crash-looping units, and declared services that are not running, with their logs

@@ -6,11 +6,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/adopt/adoption"
-	"gyrum.ai/cmd/gyrum/internal/ui/exit"
+	"gyrum.ai/app/adopt"
+	"gyrum.ai/app/ui/exit"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/doctor"
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/drift"
 )
 
 const (
@@ -20,7 +20,7 @@ const (
 
 // listDataWithoutBackup is doctor --backups.
 func (p *program) listDataWithoutBackup(cmd *cobra.Command) error {
-	target := &adoption.Target{
+	target := &adopt.Target{
 		StateDir:    p.flags.stateDir,
 		OpenCatalog: func() (*os.Root, error) { return os.OpenRoot(p.flags.catalog) },
 		OpenHost:    func() (*engine.Engine, error) { return p.openHost(cmd, p.configAsDeclared()) },
@@ -39,7 +39,7 @@ func (p *program) listDataWithoutBackup(cmd *cobra.Command) error {
 
 	found := []doctor.Finding{}
 	for _, o := range omitted {
-		found = append(found, doctor.Finding{Kind: "no-backup", Subject: o.What, What: adoption.Describe(o, ""), Next: backupAdvice})
+		found = append(found, doctor.Finding{Kind: "no-backup", Subject: o.What, What: adopt.Describe(o, ""), Next: backupAdvice})
 	}
 	if len(found) == 0 {
 		p.print(found, func() { fmt.Fprintln(p.out, "no data lacks a backup") })

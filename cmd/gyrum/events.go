@@ -6,8 +6,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/local"
-	"gyrum.ai/cmd/gyrum/internal/ssh/remote"
+	"gyrum.ai/app/change/local"
+	"gyrum.ai/app/ssh/remote"
 	"gyrum.ai/engine/journal"
 )
 

@@ -7,9 +7,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/ui/explain"
-	"gyrum.ai/cmd/gyrum/internal/ui/text"
-	"gyrum.ai/internal/lazy"
+	"gyrum.ai/app/author/explain"
+	"gyrum.ai/app/ui/text"
+	"gyrum.ai/internal/util/lazy"
 )
 
 func newExplainCmd(p *program) *cobra.Command {

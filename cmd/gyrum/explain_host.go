@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/cmd/gyrum/internal/ui/text"
+	"gyrum.ai/app/ui/text"
 	"gyrum.ai/engine/catalog"
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/drift"
 )
 
 // hostData has the effective roles and the resources of a host, in the order of apply.

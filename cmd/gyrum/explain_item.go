@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"path"
 
-	"gyrum.ai/cmd/gyrum/internal/ui/explain"
-	"gyrum.ai/cmd/gyrum/internal/ui/text"
+	"gyrum.ai/app/author/explain"
+	"gyrum.ai/app/ui/text"
 	"gyrum.ai/engine/catalog"
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/drift"
 )
 
 // explainItem prints an item of a recorded run, the meaning of the words in it, and commands that show more.

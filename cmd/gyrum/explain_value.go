@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/ui/text"
+	"gyrum.ai/app/ui/text"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/catalog/evaluate"
 )

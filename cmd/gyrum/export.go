@@ -7,8 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/author/starter"
-	"gyrum.ai/cmd/gyrum/internal/ui/text"
+	"gyrum.ai/app/author/starter"
+	"gyrum.ai/app/ui/text"
 	"gyrum.ai/engine/catalog/evaluate"
 	"gyrum.ai/engine/catalog/owntype"
 )

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"gyrum.ai/engine/catalog"
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/drift"
 )
 
 func TestAStaleFactNamesTheAuthorsRecordOverSSH(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/cmd/gyrum/internal/ui/reference"
+	"gyrum.ai/app/ui/reference"
 )
 
 // flagList has each command and flag of both programs, so that a removal shows in a diff. The part

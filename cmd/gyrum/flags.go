@@ -11,14 +11,14 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/change"
-	"gyrum.ai/cmd/gyrum/internal/local"
-	"gyrum.ai/cmd/gyrum/internal/ui/filediff"
-	"gyrum.ai/cmd/gyrum/internal/ui/term"
-	"gyrum.ai/cmd/gyrum/internal/ui/text"
+	"gyrum.ai/app/change"
+	"gyrum.ai/app/change/local"
+	"gyrum.ai/app/ui/filediff"
+	"gyrum.ai/app/ui/term"
+	"gyrum.ai/app/ui/text"
 	"gyrum.ai/engine"
-	"gyrum.ai/engine/host/own"
-	"gyrum.ai/internal/tool"
+	"gyrum.ai/internal/system/own"
+	"gyrum.ai/internal/util/tool"
 )
 
 // commonFlags are the flags of every command.

@@ -3,7 +3,7 @@ package main
 import (
 	"github.com/spf13/pflag"
 
-	"gyrum.ai/internal/duration"
+	"gyrum.ai/internal/util/duration"
 )
 
 // withDays is a duration flag that also takes days.

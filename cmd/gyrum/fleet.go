@@ -13,12 +13,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/fleet/fleetplan"
-	"gyrum.ai/cmd/gyrum/internal/fleet/hubsetup"
-	"gyrum.ai/cmd/gyrum/internal/ui/exit"
-	"gyrum.ai/fleet/filter"
-	"gyrum.ai/fleet/operator"
-	"gyrum.ai/fleet/view"
+	"gyrum.ai/app/fleet/fleetplan"
+	"gyrum.ai/app/fleet/hubsetup"
+	"gyrum.ai/app/fleet/operator"
+	"gyrum.ai/app/protocol/view"
+	"gyrum.ai/app/rollout/filter"
+	"gyrum.ai/app/ui/exit"
 )
 
 // fleetFlags are the flags of all commands about a fleet.

@@ -7,10 +7,10 @@ import (
 	"testing"
 	"time"
 
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/app/protocol/approval"
+	"gyrum.ai/app/protocol/view"
 	"gyrum.ai/engine/plan"
-	"gyrum.ai/fleet/approval"
-	"gyrum.ai/fleet/view"
+	"gyrum.ai/internal/drift"
 )
 
 func TestRolesSplitOnlyTheWavesOfAnApproval(t *testing.T) {

@@ -9,12 +9,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/fleet/publish"
-	"gyrum.ai/cmd/gyrum/internal/ui/exit"
-	"gyrum.ai/cmd/gyrum/internal/ui/term"
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/fleet/operator"
-	"gyrum.ai/fleet/signature"
+	"gyrum.ai/app/fleet/operator"
+	"gyrum.ai/app/fleet/publish"
+	"gyrum.ai/app/protocol/signature"
+	"gyrum.ai/app/ui/exit"
+	"gyrum.ai/app/ui/term"
+	"gyrum.ai/internal/drift"
 )
 
 func newFleetCosignCmd(p *program, f *fleetFlags) *cobra.Command {

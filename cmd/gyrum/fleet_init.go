@@ -8,11 +8,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/fleet/fleetplan"
-	"gyrum.ai/cmd/gyrum/internal/fleet/hubsetup"
-	"gyrum.ai/cmd/gyrum/internal/fleet/publish"
-	"gyrum.ai/cmd/gyrum/internal/ssh/controller"
-	"gyrum.ai/fleet/operator"
+	"gyrum.ai/app/fleet/fleetplan"
+	"gyrum.ai/app/fleet/hubsetup"
+	"gyrum.ai/app/fleet/operator"
+	"gyrum.ai/app/fleet/publish"
+	"gyrum.ai/app/ssh/controller"
 )
 
 func newFleetInitCmd(p *program, f *fleetFlags) *cobra.Command {

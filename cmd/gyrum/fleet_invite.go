@@ -6,12 +6,12 @@ import (
 	"net/url"
 	"time"
 
-	"gyrum.ai/cmd/gyrum/internal/fleet/fleetplan"
-	"gyrum.ai/cmd/gyrum/internal/fleet/publish"
-	"gyrum.ai/fleet/invite"
-	"gyrum.ai/fleet/operator"
-	"gyrum.ai/fleet/signature"
-	"gyrum.ai/fleet/view"
+	"gyrum.ai/app/fleet/fleetplan"
+	"gyrum.ai/app/fleet/operator"
+	"gyrum.ai/app/fleet/publish"
+	"gyrum.ai/app/protocol/invite"
+	"gyrum.ai/app/protocol/signature"
+	"gyrum.ai/app/protocol/view"
 )
 
 // inviteFlags say what an invitation allows.

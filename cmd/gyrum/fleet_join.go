@@ -9,13 +9,13 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/fleet/hostagent"
-	"gyrum.ai/cmd/gyrum/internal/fleet/publish"
-	"gyrum.ai/engine/bootstrap"
+	"gyrum.ai/app/change/bootstrap"
+	"gyrum.ai/app/fleet/hostagent"
+	"gyrum.ai/app/fleet/operator"
+	"gyrum.ai/app/fleet/publish"
+	"gyrum.ai/app/protocol/invite"
+	"gyrum.ai/app/protocol/view"
 	"gyrum.ai/engine/catalog"
-	"gyrum.ai/fleet/invite"
-	"gyrum.ai/fleet/operator"
-	"gyrum.ai/fleet/view"
 )
 
 func newFleetInviteCmd(p *program, f *fleetFlags) *cobra.Command {

@@ -11,14 +11,14 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/fleet/fleetplan"
-	"gyrum.ai/cmd/gyrum/internal/ui/exit"
-	"gyrum.ai/cmd/gyrum/internal/ui/text"
+	"gyrum.ai/app/fleet/fleetplan"
+	"gyrum.ai/app/fleet/operator"
+	"gyrum.ai/app/protocol/view"
+	"gyrum.ai/app/rollout/filter"
+	"gyrum.ai/app/ui/exit"
+	"gyrum.ai/app/ui/text"
 	"gyrum.ai/engine"
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/fleet/filter"
-	"gyrum.ai/fleet/operator"
-	"gyrum.ai/fleet/view"
+	"gyrum.ai/internal/drift"
 )
 
 func newFleetPlanCmd(p *program, f *fleetFlags) *cobra.Command {

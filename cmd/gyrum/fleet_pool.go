@@ -6,9 +6,9 @@ import (
 	"maps"
 	"slices"
 
-	"gyrum.ai/cmd/gyrum/internal/fleet/fleetplan"
-	"gyrum.ai/cmd/gyrum/internal/ui/text"
-	"gyrum.ai/fleet/approval"
+	"gyrum.ai/app/fleet/fleetplan"
+	"gyrum.ai/app/protocol/approval"
+	"gyrum.ai/app/ui/text"
 )
 
 // showPools prints what an approval lets new members of pools apply. The plans of present members do not show that: a resource that

@@ -3,7 +3,7 @@ package main
 import (
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/fleet/publish"
+	"gyrum.ai/app/fleet/publish"
 )
 
 func newFleetPublishCmd(p *program, f *fleetFlags) *cobra.Command {

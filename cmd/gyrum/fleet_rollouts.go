@@ -8,9 +8,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/fleet/fleetplan"
+	"gyrum.ai/app/fleet/fleetplan"
+	"gyrum.ai/app/fleet/operator"
 	"gyrum.ai/engine/journal"
-	"gyrum.ai/fleet/operator"
 )
 
 func newFleetRolloutsCmd(p *program, f *fleetFlags) *cobra.Command {

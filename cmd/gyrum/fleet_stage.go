@@ -5,10 +5,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/fleet/fleetplan"
-	"gyrum.ai/cmd/gyrum/internal/fleet/publish"
-	"gyrum.ai/fleet/filter"
-	"gyrum.ai/fleet/operator"
+	"gyrum.ai/app/fleet/fleetplan"
+	"gyrum.ai/app/fleet/operator"
+	"gyrum.ai/app/fleet/publish"
+	"gyrum.ai/app/rollout/filter"
 )
 
 func newFleetPromoteCmd(p *program, f *fleetFlags) *cobra.Command {

@@ -8,14 +8,14 @@ import (
 	"strings"
 	"time"
 
-	"gyrum.ai/cmd/gyrum/internal/fleet/fleetplan"
-	"gyrum.ai/cmd/gyrum/internal/ssh/remote"
-	"gyrum.ai/cmd/gyrum/internal/ui/exit"
-	"gyrum.ai/cmd/gyrum/internal/ui/text"
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/fleet/approval"
-	"gyrum.ai/fleet/message"
-	"gyrum.ai/fleet/view"
+	"gyrum.ai/app/fleet/fleetplan"
+	"gyrum.ai/app/protocol/approval"
+	"gyrum.ai/app/protocol/message"
+	"gyrum.ai/app/protocol/view"
+	"gyrum.ai/app/ssh/remote"
+	"gyrum.ai/app/ui/exit"
+	"gyrum.ai/app/ui/text"
+	"gyrum.ai/internal/drift"
 )
 
 // waitGrace is how long --wait bears with a hub that does not answer, and with hosts that are still busy when the rollout has ended.

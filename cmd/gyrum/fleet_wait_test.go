@@ -3,10 +3,10 @@ package main
 import (
 	"testing"
 
-	"gyrum.ai/cmd/gyrum/internal/ui/exit"
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/fleet/approval"
-	"gyrum.ai/fleet/view"
+	"gyrum.ai/app/protocol/approval"
+	"gyrum.ai/app/protocol/view"
+	"gyrum.ai/app/ui/exit"
+	"gyrum.ai/internal/drift"
 )
 
 func TestWaitSucceedsOnlyIfNoHostFailed(t *testing.T) {

@@ -3,10 +3,10 @@ package main
 import (
 	"testing"
 
-	"gyrum.ai/cmd/gyrum/internal/fleet/fleetplan"
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/fleet/approval"
-	"gyrum.ai/fleet/view"
+	"gyrum.ai/app/fleet/fleetplan"
+	"gyrum.ai/app/protocol/approval"
+	"gyrum.ai/app/protocol/view"
+	"gyrum.ai/internal/drift"
 )
 
 func TestApproveRefusesOnlyTheChangeThatFailed(t *testing.T) {

@@ -12,8 +12,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"gyrum.ai/cmd/gyrum/internal/local"
-	"gyrum.ai/cmd/gyrum/internal/ui/exit"
+	"gyrum.ai/app/change/local"
+	"gyrum.ai/app/ui/exit"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/catalog"
 )

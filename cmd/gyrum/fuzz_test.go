@@ -10,9 +10,9 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/cmd/gyrum/internal/local"
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/app/change/local"
 	"gyrum.ai/engine/journal"
+	"gyrum.ai/internal/drift"
 )
 
 // FuzzPlan passes arbitrary bytes to apply --plan. Only a report of a host can confirm a plan.

@@ -10,15 +10,15 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/change"
-	"gyrum.ai/cmd/gyrum/internal/local"
-	"gyrum.ai/cmd/gyrum/internal/ui/exit"
-	"gyrum.ai/cmd/gyrum/internal/ui/text"
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/app/change"
+	"gyrum.ai/app/change/local"
+	"gyrum.ai/app/ui/exit"
+	"gyrum.ai/app/ui/text"
 	"gyrum.ai/engine/journal"
-	"gyrum.ai/internal/lazy"
-	"gyrum.ai/internal/rundiff"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/record/rundiff"
+	"gyrum.ai/internal/system/fsys"
+	"gyrum.ai/internal/util/lazy"
 )
 
 // recentRuns is the default number of runs that history lists.

@@ -3,7 +3,7 @@ package main
 import (
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/change/chroot"
+	"gyrum.ai/app/change/chroot"
 	"gyrum.ai/engine"
 )
 

@@ -8,14 +8,14 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/author/scaffold"
-	"gyrum.ai/cmd/gyrum/internal/author/starter"
-	"gyrum.ai/cmd/gyrum/internal/ui/text"
+	"gyrum.ai/app/author/scaffold"
+	"gyrum.ai/app/author/starter"
+	"gyrum.ai/app/ui/text"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/catalog/evaluate"
 	"gyrum.ai/engine/catalog/owntype"
-	"gyrum.ai/internal/tool"
+	"gyrum.ai/internal/util/tool"
 )
 
 func newInitCmd(p *program) *cobra.Command {

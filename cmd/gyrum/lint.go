@@ -10,14 +10,14 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/fleet/publish"
-	"gyrum.ai/cmd/gyrum/internal/ui/text"
+	"gyrum.ai/app/fleet/publish"
+	"gyrum.ai/app/ui/text"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/catalog/evaluate"
 	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/engine/catalog/lint"
-	"gyrum.ai/internal/alerts"
+	"gyrum.ai/internal/record/alerts"
 )
 
 func newLintCmd(p *program) *cobra.Command {

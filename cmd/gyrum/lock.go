@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/author/typeset"
+	"gyrum.ai/app/author/typeset"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/plugin/lock"
 )

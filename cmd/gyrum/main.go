@@ -14,7 +14,7 @@ import (
 	"sync"
 	"syscall"
 
-	"gyrum.ai/cmd/gyrum/internal/ui/exit"
+	"gyrum.ai/app/ui/exit"
 	"gyrum.ai/engine/host/process"
 )
 

@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/ui/reference"
+	"gyrum.ai/app/ui/reference"
 )
 
 // newManCmd returns a command for packagers and for the Makefile. The help does not list it.

@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/local"
+	"gyrum.ai/app/change/local"
 )
 
 var (

@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/author/scaffold"
+	"gyrum.ai/app/author/scaffold"
 	"gyrum.ai/engine/catalog"
 )
 

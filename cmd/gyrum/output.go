@@ -8,9 +8,9 @@ import (
 	"strings"
 	"syscall"
 
-	"gyrum.ai/cmd/gyrum/internal/ui/term"
-	"gyrum.ai/cmd/gyrum/internal/ui/text"
-	"gyrum.ai/engine/terminal"
+	"gyrum.ai/app/ui/term"
+	"gyrum.ai/app/ui/terminal"
+	"gyrum.ai/app/ui/text"
 )
 
 // output is standard output or standard error. Everything that the program prints goes through its filter, because any name,

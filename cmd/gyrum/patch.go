@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/change"
+	"gyrum.ai/app/change"
 	"gyrum.ai/engine/host/system"
 )
 

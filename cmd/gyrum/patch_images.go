@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/change/updated"
+	"gyrum.ai/app/rollout/updated"
 )
 
 // imagesHelp is the paragraph on --images in the help of patch and ssh patch.

@@ -5,8 +5,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/ssh/controller"
-	"gyrum.ai/fleet/approval"
+	"gyrum.ai/app/protocol/approval"
+	"gyrum.ai/app/ssh/controller"
 )
 
 // patchWaveFlags are the flags that ssh patch and fleet patch share.

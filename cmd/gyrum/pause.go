@@ -3,7 +3,7 @@ package main
 import (
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/change"
+	"gyrum.ai/app/change"
 )
 
 func newPauseCmd(p *program) *cobra.Command {

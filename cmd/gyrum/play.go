@@ -3,8 +3,8 @@ package main
 import (
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/change"
-	"gyrum.ai/cmd/gyrum/internal/rehearse/tapes"
+	"gyrum.ai/app/author/tapes"
+	"gyrum.ai/app/change"
 	"gyrum.ai/engine"
 )
 

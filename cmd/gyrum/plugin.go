@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/author/typeset"
+	"gyrum.ai/app/author/typeset"
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/plugin"
 )

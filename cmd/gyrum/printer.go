@@ -5,18 +5,18 @@ import (
 	"errors"
 	"fmt"
 
-	"gyrum.ai/cmd/gyrum/internal/change"
-	"gyrum.ai/cmd/gyrum/internal/change/updated"
-	"gyrum.ai/cmd/gyrum/internal/ssh/ledger"
-	"gyrum.ai/cmd/gyrum/internal/ui/exit"
-	"gyrum.ai/cmd/gyrum/internal/ui/term"
-	"gyrum.ai/cmd/gyrum/internal/ui/text"
+	"gyrum.ai/app/change"
+	"gyrum.ai/app/rehearse"
+	"gyrum.ai/app/rollout/ledger"
+	"gyrum.ai/app/rollout/updated"
+	"gyrum.ai/app/ui/exit"
+	"gyrum.ai/app/ui/term"
+	"gyrum.ai/app/ui/text"
 	"gyrum.ai/engine/apply"
 	"gyrum.ai/engine/catalog"
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/rehearse"
-	"gyrum.ai/internal/advice"
-	"gyrum.ai/internal/leftover"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/record/leftover"
+	"gyrum.ai/internal/util/advice"
 )
 
 // printer is the change.Observer that writes to the program's outputs.

@@ -9,8 +9,8 @@ import (
 	"os"
 	"strings"
 
-	"gyrum.ai/cmd/gyrum/internal/change"
-	"gyrum.ai/cmd/gyrum/internal/ui/exit"
+	"gyrum.ai/app/change"
+	"gyrum.ai/app/ui/exit"
 )
 
 // confirmAt asks a question at the controlling terminal. Only the full word yes confirms.

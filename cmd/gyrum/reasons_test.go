@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/drift"
 )
 
 // Each code that a built-in plugin or the engine can emit has an entry, and that of a warning is a
@@ -25,7 +25,7 @@ func TestEveryReasonIsExplained(t *testing.T) {
 	}
 
 	uses := codesOfCases(t)
-	for _, dir := range []string{"../../plugins", "../../engine", "../../internal/problem"} {
+	for _, dir := range []string{"../../plugins", "../../engine", "../../internal/record/problem"} {
 		uses = append(uses, codesOfSources(t, dir)...)
 	}
 	if len(uses) < 300 {

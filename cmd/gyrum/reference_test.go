@@ -10,10 +10,10 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/cmd/gyrum/internal/ui/explain"
-	"gyrum.ai/cmd/gyrum/internal/ui/reference"
+	"gyrum.ai/app/author/explain"
+	"gyrum.ai/app/ui/reference"
 	"gyrum.ai/engine/catalog"
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/drift"
 )
 
 var update = flag.Bool("update", false, "write the pages in docs/reference")

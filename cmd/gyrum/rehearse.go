@@ -10,12 +10,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/change"
-	"gyrum.ai/cmd/gyrum/internal/rehearse/copyjob"
-	"gyrum.ai/cmd/gyrum/internal/rehearse/watched"
-	"gyrum.ai/cmd/gyrum/internal/ui/text"
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/rehearse"
+	"gyrum.ai/app/change"
+	"gyrum.ai/app/rehearse"
+	"gyrum.ai/app/rehearse/copyjob"
+	"gyrum.ai/app/rehearse/watched"
+	"gyrum.ai/app/ui/text"
+	"gyrum.ai/internal/drift"
 )
 
 func newRehearseCmd(p *program) *cobra.Command {

@@ -9,15 +9,15 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/adopt/ansiblerun"
-	"gyrum.ai/cmd/gyrum/internal/rehearse/dryrun"
-	"gyrum.ai/cmd/gyrum/internal/ssh/controller"
-	"gyrum.ai/cmd/gyrum/internal/ui/exit"
-	"gyrum.ai/cmd/gyrum/internal/ui/term"
-	"gyrum.ai/cmd/gyrum/internal/ui/text"
-	"gyrum.ai/engine/adopt"
+	"gyrum.ai/app/adopt/ansiblerun"
+	"gyrum.ai/app/discover"
+	"gyrum.ai/app/rehearse/dryrun"
+	"gyrum.ai/app/ssh/controller"
+	"gyrum.ai/app/ui/exit"
+	"gyrum.ai/app/ui/term"
+	"gyrum.ai/app/ui/text"
 	"gyrum.ai/engine/catalog"
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/drift"
 )
 
 // dryRunFlags are the flags of rehearse and ssh rehearse for a COMMAND.
@@ -37,7 +37,7 @@ func (f *dryRunFlags) validate(cmd *cobra.Command, argv []string) error {
 		return usage("--release takes no COMMAND")
 	case len(argv) == 0 && (f.diff || saves) && !cmd.Flags().Changed("release"):
 		return usage("--diff and --save need a COMMAND after --")
-	case saves && (adopt.RoleName(f.save) != f.save || f.save == catalog.BaseRole):
+	case saves && (discover.RoleName(f.save) != f.save || f.save == catalog.BaseRole):
 		return usage("--save %q: name a new role with lower-case letters, digits and hyphens", f.save)
 	}
 	return nil

@@ -10,10 +10,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/rehearse/tapes"
-	"gyrum.ai/cmd/gyrum/internal/ui/exit"
-	"gyrum.ai/cmd/gyrum/internal/ui/text"
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/app/author/tapes"
+	"gyrum.ai/app/ui/exit"
+	"gyrum.ai/app/ui/text"
+	"gyrum.ai/internal/drift"
 )
 
 func newReplayCmd(p *program) *cobra.Command {

@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/author/starter"
+	"gyrum.ai/app/author/starter"
 	"gyrum.ai/engine"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/catalog/lint"
-	"gyrum.ai/internal/alerts"
+	"gyrum.ai/internal/record/alerts"
 )
 
 // alertSettings are the fields of catalog.yaml or of a host's record that turn on alerts.

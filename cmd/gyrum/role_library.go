@@ -10,14 +10,14 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/author/starter"
-	"gyrum.ai/cmd/gyrum/internal/ui/exit"
-	"gyrum.ai/cmd/gyrum/internal/ui/term"
-	"gyrum.ai/cmd/gyrum/internal/ui/text"
-	"gyrum.ai/engine/adopt"
+	"gyrum.ai/app/author/starter"
+	"gyrum.ai/app/discover"
+	"gyrum.ai/app/ui/exit"
+	"gyrum.ai/app/ui/term"
+	"gyrum.ai/app/ui/text"
 	"gyrum.ai/engine/catalog"
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/internal/alerts"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/record/alerts"
 )
 
 func newRoleListCmd(p *program) *cobra.Command {
@@ -81,7 +81,7 @@ them. add overwrites no file. Commit role-library.json, by which role update rec
 			} else if err != nil {
 				return err
 			}
-			if err := adopt.AddRoles(root, p.flags.host, roleNames(roles)); err != nil {
+			if err := discover.AddRoles(root, p.flags.host, roleNames(roles)); err != nil {
 				return err
 			}
 			if err := starter.RefreshSchemas(root); err != nil {

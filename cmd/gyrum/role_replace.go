@@ -5,8 +5,8 @@ import (
 	"os"
 	"strings"
 
-	"gyrum.ai/cmd/gyrum/internal/author/starter"
-	"gyrum.ai/cmd/gyrum/internal/ui/text"
+	"gyrum.ai/app/author/starter"
+	"gyrum.ai/app/ui/text"
 	"gyrum.ai/engine/catalog"
 )
 

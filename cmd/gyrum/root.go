@@ -9,11 +9,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/local"
-	"gyrum.ai/cmd/gyrum/internal/ui/exit"
+	"gyrum.ai/app/change/local"
+	"gyrum.ai/app/ui/exit"
 	"gyrum.ai/engine/catalog"
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/status"
+	"gyrum.ai/internal/drift"
 )
 
 // program is one run of the program, with its streams and the common flags.

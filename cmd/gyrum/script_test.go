@@ -18,9 +18,9 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 	"golang.org/x/sys/unix"
 
-	"gyrum.ai/cmd/gyrum/internal/rehearse/tapes"
+	"gyrum.ai/app/author/tapes"
 	"gyrum.ai/engine/plugin"
-	"gyrum.ai/internal/poll"
+	"gyrum.ai/internal/util/poll"
 )
 
 func TestMain(m *testing.M) {

@@ -11,12 +11,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/author/secrets"
-	"gyrum.ai/cmd/gyrum/internal/ui/exit"
-	"gyrum.ai/cmd/gyrum/internal/ui/term"
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/secret"
-	"gyrum.ai/internal/lazy"
+	"gyrum.ai/app/author/secrets"
+	"gyrum.ai/app/ui/exit"
+	"gyrum.ai/app/ui/term"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/system/secret"
+	"gyrum.ai/internal/util/lazy"
 )
 
 // secretFlags are the flags of the commands that encrypt.

@@ -11,9 +11,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/author/secrets"
-	"gyrum.ai/cmd/gyrum/internal/ui/term"
-	"gyrum.ai/cmd/gyrum/internal/ui/text"
+	"gyrum.ai/app/author/secrets"
+	"gyrum.ai/app/ui/term"
+	"gyrum.ai/app/ui/text"
 )
 
 func (p *program) openVault(ctx context.Context, identity string) (*secrets.Vault, error) {

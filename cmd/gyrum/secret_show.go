@@ -9,8 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/author/secrets"
-	"gyrum.ai/cmd/gyrum/internal/ui/term"
+	"gyrum.ai/app/author/secrets"
+	"gyrum.ai/app/ui/term"
 )
 
 func newSecretShowCmd(p *program) *cobra.Command {

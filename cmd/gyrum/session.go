@@ -11,15 +11,15 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/author/typeset"
-	"gyrum.ai/cmd/gyrum/internal/change"
+	"gyrum.ai/app/author/typeset"
+	"gyrum.ai/app/change"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/catalog/findings"
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/confine"
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/engine/plugin"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/system/confine"
 	"gyrum.ai/plugins"
 )
 

@@ -7,12 +7,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/local"
-	"gyrum.ai/cmd/gyrum/internal/ui/filediff"
-	"gyrum.ai/cmd/gyrum/internal/ui/text"
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/app/change/local"
+	"gyrum.ai/app/ui/filediff"
+	"gyrum.ai/app/ui/text"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/undo"
+	"gyrum.ai/internal/drift"
 )
 
 func newShowCmd(p *program) *cobra.Command {

@@ -10,9 +10,9 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"gyrum.ai/cmd/gyrum/internal/ssh/controller"
-	"gyrum.ai/cmd/gyrum/internal/ssh/remote"
-	"gyrum.ai/cmd/gyrum/internal/ui/term"
+	"gyrum.ai/app/ssh/controller"
+	"gyrum.ai/app/ssh/remote"
+	"gyrum.ai/app/ui/term"
 )
 
 // sshFlags are the flags of all commands of gyrum ssh.

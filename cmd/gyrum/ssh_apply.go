@@ -8,12 +8,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/change"
-	"gyrum.ai/cmd/gyrum/internal/fleet/fleetplan"
-	"gyrum.ai/cmd/gyrum/internal/ssh/controller"
-	"gyrum.ai/cmd/gyrum/internal/ui/exit"
+	"gyrum.ai/app/change"
+	"gyrum.ai/app/fleet/fleetplan"
+	"gyrum.ai/app/protocol/approval"
+	"gyrum.ai/app/ssh/controller"
+	"gyrum.ai/app/ui/exit"
 	"gyrum.ai/engine/journal"
-	"gyrum.ai/fleet/approval"
 )
 
 // sshRolloutFlags are the flags of the commands that change hosts in waves.

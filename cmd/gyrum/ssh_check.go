@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/ssh/controller"
+	"gyrum.ai/app/ssh/controller"
 )
 
 func newSSHCheckCmd(p *program, f *sshFlags) *cobra.Command {

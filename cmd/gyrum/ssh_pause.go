@@ -5,9 +5,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/change"
-	"gyrum.ai/cmd/gyrum/internal/fleet/fleetplan"
-	"gyrum.ai/cmd/gyrum/internal/ssh/controller"
+	"gyrum.ai/app/change"
+	"gyrum.ai/app/fleet/fleetplan"
+	"gyrum.ai/app/ssh/controller"
 )
 
 func newSSHPauseCmd(p *program, f *sshFlags) *cobra.Command {

@@ -8,11 +8,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/change"
-	"gyrum.ai/cmd/gyrum/internal/fleet/fleetplan"
-	"gyrum.ai/cmd/gyrum/internal/local"
-	"gyrum.ai/cmd/gyrum/internal/ssh/controller"
-	"gyrum.ai/cmd/gyrum/internal/ui/text"
+	"gyrum.ai/app/change"
+	"gyrum.ai/app/change/local"
+	"gyrum.ai/app/fleet/fleetplan"
+	"gyrum.ai/app/ssh/controller"
+	"gyrum.ai/app/ui/text"
 	"gyrum.ai/engine/journal"
 )
 

@@ -5,8 +5,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/fleet/fleetplan"
-	"gyrum.ai/cmd/gyrum/internal/ssh/controller"
+	"gyrum.ai/app/fleet/fleetplan"
+	"gyrum.ai/app/ssh/controller"
 )
 
 // sshRelay is a command that runs once on each host and prints the hosts' output.

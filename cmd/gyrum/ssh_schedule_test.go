@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"gyrum.ai/internal/state"
+	"gyrum.ai/internal/record/state"
 )
 
 func TestAConfirmationOvertakesAScheduledCheck(t *testing.T) {

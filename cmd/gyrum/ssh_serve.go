@@ -8,14 +8,14 @@ import (
 	"os"
 	"os/exec"
 
-	"gyrum.ai/cmd/gyrum/internal/change"
-	"gyrum.ai/cmd/gyrum/internal/local"
-	"gyrum.ai/cmd/gyrum/internal/ssh/remote"
-	"gyrum.ai/cmd/gyrum/internal/ssh/serve"
-	"gyrum.ai/cmd/gyrum/internal/ui/exit"
+	"gyrum.ai/app/change"
+	"gyrum.ai/app/change/local"
+	"gyrum.ai/app/ssh/remote"
+	"gyrum.ai/app/ssh/serve"
+	"gyrum.ai/app/ui/exit"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/catalog"
-	"gyrum.ai/engine/drift/canonical"
+	"gyrum.ai/internal/util/canonical"
 	"gyrum.ai/plugins"
 )
 

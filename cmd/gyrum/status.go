@@ -8,15 +8,15 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/local"
-	"gyrum.ai/cmd/gyrum/internal/ssh/ledger"
-	"gyrum.ai/cmd/gyrum/internal/ui/exit"
-	"gyrum.ai/cmd/gyrum/internal/ui/text"
+	"gyrum.ai/app/change/local"
+	"gyrum.ai/app/rollout/ledger"
+	"gyrum.ai/app/ui/exit"
+	"gyrum.ai/app/ui/text"
 	"gyrum.ai/engine/catalog"
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/patch/updates"
 	"gyrum.ai/engine/status"
-	"gyrum.ai/engine/updates"
-	"gyrum.ai/internal/advice"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/util/advice"
 )
 
 const unfinishedBootstrap = "the bootstrap of this host has failed or is still running; " +

@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/status"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/system/fsys"
 )
 
 // TestAStatusNeedsNoJournal asks for the status of a host with 1,000 resources and 1,000 recorded runs. It compares processor times with

@@ -3,7 +3,7 @@ package main
 import (
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/ui/exit"
+	"gyrum.ai/app/ui/exit"
 )
 
 // onlyReads makes a command end as soon as the program is told to stop.

@@ -14,8 +14,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"gyrum.ai/cmd/gyrum/internal/ui/exit"
-	"gyrum.ai/internal/poll"
+	"gyrum.ai/app/ui/exit"
+	"gyrum.ai/internal/util/poll"
 )
 
 // The kernel lets nobody open a manifest until this test agrees, as on a file system whose server has gone. The program ends all the

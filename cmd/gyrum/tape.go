@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/rehearse/tapes"
+	"gyrum.ai/app/author/tapes"
 )
 
 // engine returns the version and the revision of the program.

@@ -9,8 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/rehearse/tapes"
-	"gyrum.ai/cmd/gyrum/internal/ui/text"
+	"gyrum.ai/app/author/tapes"
+	"gyrum.ai/app/ui/text"
 	"gyrum.ai/engine/catalog/catalogtest"
 )
 

@@ -12,7 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/author/plugintest"
+	"gyrum.ai/app/author/plugintest"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/catalog/owntype"
 	"gyrum.ai/engine/plugin"

@@ -3,7 +3,7 @@ package main
 import (
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/change"
+	"gyrum.ai/app/change"
 )
 
 // objectionsHelp is the paragraph on --allow-rollback in the help of undo and ssh undo.

@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/engine/untracked"
+	"gyrum.ai/app/discover/untracked"
 )
 
 func newUntrackedCmd(p *program) *cobra.Command {

@@ -9,9 +9,9 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"gyrum.ai/cmd/gyrum/internal/ui/exit"
-	"gyrum.ai/cmd/gyrum/internal/ui/text"
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/app/ui/exit"
+	"gyrum.ai/app/ui/text"
+	"gyrum.ai/internal/drift"
 )
 
 // usage returns an error for a wrong command line. It ends the program with exit code 64.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/cmd/gyrum/internal/author/typeset"
+	"gyrum.ai/app/author/typeset"
 	"gyrum.ai/engine/plugin"
 )
 

@@ -13,9 +13,9 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/plugin"
-	"gyrum.ai/internal/tool"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/util/tool"
 	"gyrum.ai/plugins"
 )
 

@@ -4,7 +4,7 @@ import (
 	"reflect"
 	"testing"
 
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/drift"
 )
 
 func TestAnotherBuildOfTheSameVersionIsAnUpgrade(t *testing.T) {

@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/journal"
+	"gyrum.ai/internal/drift"
 )
 
 func TestApplyConvergesAndASecondOneDoesNothing(t *testing.T) {

@@ -5,9 +5,9 @@ import (
 	"errors"
 	"testing"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/internal/effect/readers"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/effect/readers"
 )
 
 func TestFilesThatAreDroppedWithARefusedOneAreHeldBack(t *testing.T) {

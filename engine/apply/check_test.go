@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/plan"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/system/fsys"
 )
 
 // prober is the requirement's worked example.

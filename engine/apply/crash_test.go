@@ -7,10 +7,10 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/host/hosttest"
 	"gyrum.ai/engine/journal"
+	"gyrum.ai/internal/drift"
 )
 
 // crashing is a host whose every effect, and every write of its journal, can be the last one.

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/plan"
+	"gyrum.ai/internal/drift"
 )
 
 // discards returns the local changes that the action on a checkout would lose, or the entries that a directory would lose on a file

@@ -4,11 +4,11 @@ import (
 	"encoding/json"
 	"slices"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/internal/systemdpath"
 	"gyrum.ai/engine/plan"
-	"gyrum.ai/internal/runstate"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/format/systemdpath"
+	"gyrum.ai/internal/record/runstate"
 )
 
 // startedEarly is the reason of a restart that takes the place of a planned start.

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"testing"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/plan"
+	"gyrum.ai/internal/drift"
 )
 
 // withUnitFacts lets the units of a bench report a state, and whether they run.

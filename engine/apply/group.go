@@ -9,12 +9,12 @@ import (
 	"strings"
 	"time"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/effect/readers"
-	"gyrum.ai/engine/internal/history/undorole"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/plan"
-	"gyrum.ai/internal/outcome"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/effect/readers"
+	"gyrum.ai/internal/history/undorole"
+	"gyrum.ai/internal/record/outcome"
 )
 
 // member is one step of a group on its way to a result.

@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/hosttest"
 	"gyrum.ai/engine/plan"
+	"gyrum.ai/internal/drift"
 )
 
 // BenchmarkGrowth checks hosts of three sizes. What a resource costs (cpu-ns/resource) must not depend on how many there are.

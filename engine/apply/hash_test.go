@@ -10,9 +10,9 @@ import (
 
 	"pgregory.net/rapid"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/plan"
-	"gyrum.ai/internal/seed"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/util/seed"
 )
 
 func init() { seed.Rapid() }

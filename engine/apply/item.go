@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"slices"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/plan"
-	"gyrum.ai/internal/outcome"
-	"gyrum.ai/internal/runstate"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/record/outcome"
+	"gyrum.ai/internal/record/runstate"
 )
 
 // withoutLooking sets the result of a member if its action is not executed whatever the host is like now. The caller holds mu.

@@ -5,11 +5,11 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/effect/readers"
-	"gyrum.ai/engine/internal/manifest/declares"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/plan"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/effect/readers"
+	"gyrum.ai/internal/manifest/declares"
 )
 
 // startedBeforeFile is the reason and the note of a restart that follows a planned start.

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"testing"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/internal/effect/readers"
 	"gyrum.ai/engine/journal"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/effect/readers"
 )
 
 // readingHand is an executor whose web.service reads /etc/web.conf and /etc/web.more.

@@ -11,7 +11,7 @@ import (
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/plan"
-	"gyrum.ai/internal/verdict"
+	"gyrum.ai/internal/record/verdict"
 )
 
 // maxPasses is how often an apply with AutoConfirm goes over the host.

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"slices"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/plan"
+	"gyrum.ai/internal/drift"
 )
 
 // installer returns the id of the last action of the pass that has not ended and may install a validator, or "".

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/plan"
+	"gyrum.ai/internal/drift"
 )
 
 // restoreReplaced starts and enables again the units that the pass retired for a successor that then failed. A successor often needs the

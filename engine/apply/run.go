@@ -10,10 +10,10 @@ import (
 	"sync"
 	"time"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/plan"
+	"gyrum.ai/internal/drift"
 )
 
 // run is an apply that is under way.

@@ -3,8 +3,8 @@ package apply
 import (
 	"slices"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/plan"
+	"gyrum.ai/internal/drift"
 )
 
 // secondStarts has what a pass has put off until its end: the units that were not running and

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/drift"
 )
 
 func TestAFailedStartIsRepeatedOnceAfterOtherActions(t *testing.T) {

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"testing"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
+	"gyrum.ai/internal/drift"
 )
 
 // watching is an executor whose units only prove to keep running once proof is closed.

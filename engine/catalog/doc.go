@@ -21,7 +21,7 @@
 // The package writes no files. It must not depend on the state of the host, on plugins or on CUE.
 package catalog
 
-import "gyrum.ai/engine/internal/manifest/document"
+import "gyrum.ai/internal/manifest/document"
 
 // These limits keep the cost of refusing bad input low. Ship larger files in Debian packages.
 const (

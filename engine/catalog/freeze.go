@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"gyrum.ai/engine/internal/manifest/document"
+	"gyrum.ai/internal/manifest/document"
 )
 
 // freeze is an entry of freeze in catalog.yaml.

@@ -9,7 +9,7 @@ import (
 
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/catalog/testdata/fixture"
-	"gyrum.ai/engine/drift/canonical"
+	"gyrum.ai/internal/util/canonical"
 )
 
 // seeds adds the files that are also checked with cue vet, so that fuzzing starts with an example of every rule.

@@ -13,9 +13,9 @@ import (
 
 	"gyrum.ai/engine/catalog/internal/manifest"
 	"gyrum.ai/engine/catalog/internal/tree"
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/git"
-	"gyrum.ai/engine/internal/manifest/schema"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/manifest/schema"
+	"gyrum.ai/internal/system/git"
 )
 
 // usedFiles returns the files that a host's plan depends on, including files that may be missing.

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"gyrum.ai/engine/catalog/internal/tree"
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/engine/internal/manifest/reserved"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/system/reserved"
+	"gyrum.ai/internal/util/canonical"
 )
 
 // Guard identifies the parts of a host's catalog that take effect without an approval, or that decide who approves. A fleet's

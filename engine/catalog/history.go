@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/internal/git"
+	"gyrum.ai/internal/system/git"
 )
 
 // Version is something that a catalog declares, as one commit has it.

@@ -10,11 +10,11 @@ import (
 	"time"
 
 	"gyrum.ai/engine/catalog/internal/manifest"
-	"gyrum.ai/engine/catalog/internal/validate"
-	"gyrum.ai/engine/catalog/suggest"
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/manifest/document"
-	"gyrum.ai/engine/internal/manifest/schema"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/manifest/document"
+	"gyrum.ai/internal/manifest/schema"
+	"gyrum.ai/internal/manifest/validate"
+	"gyrum.ai/internal/util/suggest"
 )
 
 // ignoreRule is an entry of ignore in catalog.yaml.

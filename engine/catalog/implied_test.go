@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"gyrum.ai/engine/catalog/testdata/fixture"
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/plan"
+	"gyrum.ai/internal/drift"
 )
 
 func idsOf(resources []drift.Resource, s plan.Selection) string {

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/catalog/internal/tree"
-	"gyrum.ai/engine/internal/manifest/document"
-	"gyrum.ai/internal/manualedit"
+	"gyrum.ai/internal/manifest/document"
+	"gyrum.ai/internal/record/manualedit"
 )
 
 // declarations has the views of a host's resources, by id. It is nil if the host's part of the catalog has errors.

@@ -13,13 +13,13 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/engine/adopt"
+	"gyrum.ai/app/discover"
 	"gyrum.ai/engine/catalog"
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/manifest/document"
-	"gyrum.ai/engine/internal/manifest/schema"
-	"gyrum.ai/internal/manualedit"
-	"gyrum.ai/internal/seed"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/manifest/document"
+	"gyrum.ai/internal/manifest/schema"
+	"gyrum.ai/internal/record/manualedit"
+	"gyrum.ai/internal/util/seed"
 )
 
 // libraryValues has values for each role of the library, with two entries in every loop.
@@ -46,7 +46,7 @@ var libraryValues = map[string]string{
 func editedCatalogs(t *testing.T) []string {
 	examples, library := t.TempDir(), t.TempDir()
 	must(t, os.CopyFS(examples, os.DirFS("../../examples")))
-	must(t, os.CopyFS(library, os.DirFS("../../cmd/gyrum/internal/author/starter/library")))
+	must(t, os.CopyFS(library, os.DirFS("../../app/author/starter/library")))
 	for _, server := range []string{"mariadb", "postgresql"} { // gyrum role add lends their scripts
 		must(t, os.CopyFS(library+"/host-roles/"+server+"_dumps", os.DirFS(library+"/host-roles/"+server)))
 		must(t, os.CopyFS(library+"/host-roles/container_dumps", os.DirFS(library+"/host-roles/"+server)))
@@ -127,7 +127,7 @@ func (s sample) keep(t *testing.T, host string, edits []manualedit.Edit, roles .
 	c, err := catalog.Open(s.dir)
 	must(t, err)
 	defer c.Close()
-	patch, err := c.Keep(manualedit.Request{Host: host, Edits: edits, Roles: roles, HasSecret: adopt.HasSecret})
+	patch, err := c.Keep(manualedit.Request{Host: host, Edits: edits, Roles: roles, HasSecret: discover.HasSecret})
 	must(t, err)
 	if len(patch.Kept)+len(patch.Refused) != len(edits) || len(patch.Kept) == 0 && len(patch.Files) > 0 {
 		t.Fatalf("%s: %d edits yield %+v", host, len(edits), patch)

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/engine/adopt"
+	"gyrum.ai/app/discover"
 	"gyrum.ai/engine/catalog/testdata/fixture"
-	"gyrum.ai/internal/manualedit"
+	"gyrum.ai/internal/record/manualedit"
 )
 
 var keptCatalog = map[string]string{
@@ -154,7 +154,7 @@ func TestKeep(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			opened := fixture.Open(t, fixture.NewCatalog(t, maps.Clone(keptCatalog)))
-			patch, err := opened.Keep(manualedit.Request{Host: "a", Edits: c.edits, Roles: []string{c.role}, HasSecret: adopt.HasSecret})
+			patch, err := opened.Keep(manualedit.Request{Host: "a", Edits: c.edits, Roles: []string{c.role}, HasSecret: discover.HasSecret})
 			must(t, err)
 			report := fmt.Sprint(patch.Refused, patch.Effects)
 			if !strings.Contains(report, c.report) || c.report == "" && report != "[] []" {
@@ -182,7 +182,7 @@ func TestKeepGivesAChangedSecretANewReference(t *testing.T) {
 	changed := func(id, field string) manualedit.Edit {
 		return manualedit.Edit{Resource: id, Secret: &manualedit.Secret{Field: field, Ref: "age:secrets/a/new.age"}}
 	}
-	patch, err := opened.Keep(manualedit.Request{Host: "a", HasSecret: adopt.HasSecret, Edits: []manualedit.Edit{
+	patch, err := opened.Keep(manualedit.Request{Host: "a", HasSecret: discover.HasSecret, Edits: []manualedit.Edit{
 		changed("user:bob", "password"), changed("user:ann", "password"), changed("file:/srv/key", "content"),
 	}})
 	must(t, err)

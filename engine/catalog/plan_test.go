@@ -13,8 +13,8 @@ import (
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/catalog/internal/manifest"
 	"gyrum.ai/engine/catalog/testdata/fixture"
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/envfile"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/format/envfile"
 )
 
 // The worked example is valid in a catalog that contains only one host and one role.

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strconv"
 
-	"gyrum.ai/engine/internal/manifest/document"
-	"gyrum.ai/engine/internal/manifest/schema"
+	"gyrum.ai/internal/manifest/document"
+	"gyrum.ai/internal/manifest/schema"
 )
 
 // The keys of catalog.yaml that stand for a setting in a catalog that gyrum has derived from

@@ -8,7 +8,7 @@ import (
 
 	"gyrum.ai/engine/catalog/internal/manifest"
 	"gyrum.ai/engine/catalog/internal/tree"
-	"gyrum.ai/engine/internal/manifest/document"
+	"gyrum.ai/internal/manifest/document"
 )
 
 // The keys of catalog.yaml with which gyrum ssh passes on what a hub's release must not have.

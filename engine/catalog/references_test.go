@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"gyrum.ai/engine/catalog/testdata/fixture"
-	"gyrum.ai/internal/manualedit"
+	"gyrum.ai/internal/record/manualedit"
 )
 
 // referring returns a catalog in which the hosts t and u have a role with some defaults and

@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"strings"
 
-	"gyrum.ai/engine/internal/manifest/document"
-	"gyrum.ai/engine/internal/manifest/schema"
+	"gyrum.ai/internal/manifest/document"
+	"gyrum.ai/internal/manifest/schema"
 )
 
 // debianVersions has the numbers of Debian's releases, including the announced ones.

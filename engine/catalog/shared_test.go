@@ -10,8 +10,8 @@ import (
 
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/catalog/testdata/fixture"
-	"gyrum.ai/internal/manualedit"
-	"gyrum.ai/internal/seed"
+	"gyrum.ai/internal/record/manualedit"
+	"gyrum.ai/internal/util/seed"
 )
 
 // sharing returns the files of a catalog whose base role has values, and whose host t has a role

@@ -5,8 +5,8 @@ import (
 	"path/filepath"
 
 	"gyrum.ai/engine/catalog/internal/pin"
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/git"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/system/git"
 )
 
 // RuleUntracked is advice about a file of the catalog that the coming commit lacks.

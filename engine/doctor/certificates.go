@@ -12,14 +12,14 @@ import (
 	"strings"
 	"time"
 
-	"gyrum.ai/engine/host/files"
-	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/host/systemd"
-	"gyrum.ai/engine/internal/backend/ports"
-	"gyrum.ai/internal/certfile"
-	"gyrum.ai/internal/services"
-	"gyrum.ai/internal/tool"
-	"gyrum.ai/internal/verdict"
+	"gyrum.ai/internal/format/certfile"
+	"gyrum.ai/internal/record/verdict"
+	"gyrum.ai/internal/system/files"
+	"gyrum.ai/internal/system/fsys"
+	"gyrum.ai/internal/system/ports"
+	"gyrum.ai/internal/system/services"
+	"gyrum.ai/internal/util/tool"
 )
 
 // expiresSoon is how long before its end a certificate is reported at most.

@@ -3,9 +3,9 @@ package doctor
 import (
 	"context"
 
-	"gyrum.ai/engine/internal/containers"
-	"gyrum.ai/internal/docker"
-	"gyrum.ai/internal/lazy"
+	"gyrum.ai/engine/containers"
+	"gyrum.ai/internal/system/docker"
+	"gyrum.ai/internal/util/lazy"
 )
 
 // containerScope matches the unit in which a container runs. The container itself is judged instead.

@@ -12,8 +12,8 @@ import (
 	"sync"
 	"time"
 
-	"gyrum.ai/engine/internal/containers"
-	"gyrum.ai/internal/verdict"
+	"gyrum.ai/engine/containers"
+	"gyrum.ai/internal/record/verdict"
 )
 
 // Machine is what is known about the machine before it is examined.

@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"gyrum.ai/engine/host/systemd"
-	"gyrum.ai/internal/tool"
-	"gyrum.ai/internal/verdict"
+	"gyrum.ai/internal/record/verdict"
+	"gyrum.ai/internal/util/tool"
 )
 
 // down finds the services and timers that must run and are inactive. One that is not installed yet is only drift.

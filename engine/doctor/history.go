@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"gyrum.ai/engine/host/systemd"
-	"gyrum.ai/engine/internal/effect/unitlog"
-	"gyrum.ai/internal/lazy"
-	"gyrum.ai/internal/verdict"
+	"gyrum.ai/internal/effect/unitlog"
+	"gyrum.ai/internal/record/verdict"
+	"gyrum.ai/internal/util/lazy"
 )
 
 // maxDetailed limits the units whose properties and history are read. The others are judged by their state alone.

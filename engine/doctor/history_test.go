@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"gyrum.ai/engine/host/systemd"
-	"gyrum.ai/engine/internal/pkgdb"
+	"gyrum.ai/internal/system/pkgdb"
 )
 
 func TestKindsOfUnits(t *testing.T) {

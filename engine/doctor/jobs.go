@@ -10,13 +10,13 @@ import (
 	"strings"
 	"time"
 
-	"gyrum.ai/engine/host/files"
-	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/host/systemd"
-	"gyrum.ai/engine/internal/effect/unitlog"
-	"gyrum.ai/engine/internal/initroot"
-	"gyrum.ai/internal/tool"
-	"gyrum.ai/internal/verdict"
+	"gyrum.ai/internal/effect/unitlog"
+	"gyrum.ai/internal/record/verdict"
+	"gyrum.ai/internal/system/files"
+	"gyrum.ai/internal/system/fsys"
+	"gyrum.ai/internal/system/initroot"
+	"gyrum.ai/internal/util/tool"
 )
 
 const (

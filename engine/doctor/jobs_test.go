@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"gyrum.ai/engine/host/systemd"
-	"gyrum.ai/internal/verdict"
+	"gyrum.ai/internal/record/verdict"
 )
 
 func TestAJobHangsOnlyWithoutATimeLimit(t *testing.T) {

@@ -14,17 +14,17 @@ import (
 	"golang.org/x/sys/unix"
 
 	"gyrum.ai/engine/catalog"
-	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/host/system"
-	"gyrum.ai/engine/internal/patch"
-	"gyrum.ai/engine/internal/pkgdb"
 	"gyrum.ai/engine/journal"
+	"gyrum.ai/engine/patch"
 	"gyrum.ai/engine/status"
-	"gyrum.ai/internal/advice"
-	"gyrum.ai/internal/lazy"
-	"gyrum.ai/internal/mounttab"
-	"gyrum.ai/internal/tool"
-	"gyrum.ai/internal/verdict"
+	"gyrum.ai/internal/format/mounttab"
+	"gyrum.ai/internal/record/verdict"
+	"gyrum.ai/internal/system/fsys"
+	"gyrum.ai/internal/system/pkgdb"
+	"gyrum.ai/internal/util/advice"
+	"gyrum.ai/internal/util/lazy"
+	"gyrum.ai/internal/util/tool"
 )
 
 // almostFull is the part of a disk, in percent, from which it is reported.

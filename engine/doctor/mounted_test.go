@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"gyrum.ai/internal/mounttab"
+	"gyrum.ai/internal/format/mounttab"
 )
 
 func TestEveryDiskIsFoundByItsMountPoint(t *testing.T) {

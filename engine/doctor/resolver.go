@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"gyrum.ai/engine/internal/initroot"
-	"gyrum.ai/internal/testbinary"
-	"gyrum.ai/internal/verdict"
+	"gyrum.ai/internal/record/verdict"
+	"gyrum.ai/internal/system/initroot"
+	"gyrum.ai/internal/util/testbinary"
 )
 
 const (

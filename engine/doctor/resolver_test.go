@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"gyrum.ai/internal/verdict"
+	"gyrum.ai/internal/record/verdict"
 )
 
 // No test here sends a query. TestAllRoutesJudgeAlike does that, to a name server in its own test hosts.

@@ -4,8 +4,8 @@ import (
 	"os"
 	"testing"
 
-	"gyrum.ai/internal/tool/tooltest"
-	"gyrum.ai/internal/verdict"
+	"gyrum.ai/internal/record/verdict"
+	"gyrum.ai/internal/util/tool/tooltest"
 )
 
 // kindOf returns the kind of the only finding, or "".

@@ -15,17 +15,17 @@ import (
 	"golang.org/x/sys/unix"
 
 	"gyrum.ai/engine/catalog/findings"
-	"gyrum.ai/engine/host/files"
-	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/host/systemd"
-	"gyrum.ai/engine/internal/backend/ports"
-	"gyrum.ai/engine/internal/effect/unitlog"
-	"gyrum.ai/engine/internal/initroot"
-	"gyrum.ai/engine/internal/manifest/reserved"
-	"gyrum.ai/internal/docker"
-	"gyrum.ai/internal/state"
-	"gyrum.ai/internal/tool"
-	"gyrum.ai/internal/verdict"
+	"gyrum.ai/internal/effect/unitlog"
+	"gyrum.ai/internal/record/state"
+	"gyrum.ai/internal/record/verdict"
+	"gyrum.ai/internal/system/docker"
+	"gyrum.ai/internal/system/files"
+	"gyrum.ai/internal/system/fsys"
+	"gyrum.ai/internal/system/initroot"
+	"gyrum.ai/internal/system/ports"
+	"gyrum.ai/internal/system/reserved"
+	"gyrum.ai/internal/util/tool"
 )
 
 // maxUnits limits the units whose last messages are read.

@@ -6,8 +6,8 @@ import (
 	"syscall"
 	"testing"
 
-	"gyrum.ai/engine/internal/initroot"
-	"gyrum.ai/internal/verdict"
+	"gyrum.ai/internal/record/verdict"
+	"gyrum.ai/internal/system/initroot"
 )
 
 // cpuTimes returns the milliseconds that this process and systemd have used.

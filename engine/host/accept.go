@@ -5,10 +5,10 @@ import (
 	"errors"
 	"fmt"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/secret"
-	"gyrum.ai/engine/internal/backend/compose"
-	"gyrum.ai/engine/internal/backend/livestate"
+	"gyrum.ai/internal/backend/compose"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/system/livestate"
+	"gyrum.ai/internal/system/secret"
 )
 
 // AcceptInputs records that some commands have succeeded, and that some running units and Compose projects were started, with their present inputs. It also

@@ -3,7 +3,7 @@ package host
 import (
 	"context"
 
-	"gyrum.ai/engine/host/secret"
+	"gyrum.ai/internal/system/secret"
 )
 
 // Never is the day on which an account expires that does not expire.

@@ -3,7 +3,7 @@ package host
 import (
 	"strconv"
 
-	"gyrum.ai/engine/internal/effect/access"
+	"gyrum.ai/internal/effect/access"
 )
 
 // Identity returns a user with the groups that a login or a unit gives it. The name may be a uid. isKnown is false if there is no such

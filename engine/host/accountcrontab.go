@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"path"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/files"
-	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/internal/crontab"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/format/crontab"
+	"gyrum.ai/internal/system/files"
+	"gyrum.ai/internal/system/fsys"
 )
 
 // handOverCrontab sets a table's owner to its user's present uid, if it has the former one. usermod

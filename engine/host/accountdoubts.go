@@ -3,10 +3,10 @@ package host
 import (
 	"slices"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/effect/needs"
-	"gyrum.ai/engine/internal/effect/readers"
-	"gyrum.ai/internal/passwd"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/effect/needs"
+	"gyrum.ai/internal/effect/readers"
+	"gyrum.ai/internal/format/passwd"
 )
 
 // liveAccounts is an optional interface of Accounts, for a running system.

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/internal/passwd"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/format/passwd"
 )
 
 var memberCapabilities = []Capability{

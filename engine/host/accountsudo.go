@@ -3,7 +3,7 @@ package host
 import (
 	"slices"
 
-	"gyrum.ai/internal/sudoers"
+	"gyrum.ai/internal/format/sudoers"
 )
 
 // describeOwnGroup adds what a new user gets through the group of its name, if the manifest declares no primary group.

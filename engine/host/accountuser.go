@@ -10,12 +10,12 @@ import (
 	"strconv"
 	"strings"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/host/secret"
-	"gyrum.ai/engine/internal/effect/needs"
-	"gyrum.ai/engine/internal/history/withheld"
-	"gyrum.ai/internal/passwd"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/effect/needs"
+	"gyrum.ai/internal/format/passwd"
+	"gyrum.ai/internal/history/withheld"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/system/secret"
 )
 
 var userCapabilities = []Capability{

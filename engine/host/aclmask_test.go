@@ -7,11 +7,11 @@ import (
 	"slices"
 	"testing"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/host/hosttest"
-	"gyrum.ai/internal/problem"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/record/problem"
+	"gyrum.ai/internal/system/fsys"
 )
 
 func TestAMaskedEntryIsAProblemWithItsRemedy(t *testing.T) {

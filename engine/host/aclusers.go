@@ -3,9 +3,9 @@ package host
 import (
 	"slices"
 
-	"gyrum.ai/engine/internal/effect/access"
-	"gyrum.ai/engine/internal/effect/permissions"
-	"gyrum.ai/internal/passwd"
+	"gyrum.ai/internal/effect/access"
+	"gyrum.ai/internal/effect/permissions"
+	"gyrum.ai/internal/format/passwd"
 )
 
 // aclHost returns the host as the warnings about ACLs see it.

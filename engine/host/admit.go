@@ -6,11 +6,11 @@ import (
 	"io"
 	"path"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/files"
-	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/internal/backend/unpack"
-	"gyrum.ai/engine/internal/effect/readers"
+	"gyrum.ai/internal/backend/unpack"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/effect/readers"
+	"gyrum.ai/internal/system/files"
+	"gyrum.ai/internal/system/fsys"
 )
 
 // Downloads, checkouts and archives do not go through changeFiles, so these functions give them the tests and warnings of other files.

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"testing"
 
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/drift"
 )
 
 func TestOnlyASmallDownloadIsHeldBack(t *testing.T) {

@@ -4,10 +4,10 @@ import (
 	"context"
 	"strings"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/internal/format/deb822"
-	"gyrum.ai/internal/outcome"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/format/deb822"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/record/outcome"
 )
 
 // aptHost implements aptfiles.Host.

@@ -4,12 +4,12 @@ import (
 	"context"
 	"path"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/host/files"
-	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/internal/effect/readers"
-	"gyrum.ai/internal/outcome"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/effect/readers"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/record/outcome"
+	"gyrum.ai/internal/system/files"
+	"gyrum.ai/internal/system/fsys"
 )
 
 // This file describes the changes of a group to package readers, and stops those that it refuses.

@@ -8,11 +8,11 @@ import (
 	"path"
 	"time"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/host/secret"
-	"gyrum.ai/engine/internal/manifest/declares"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/manifest/declares"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/system/secret"
+	"gyrum.ai/internal/util/canonical"
 )
 
 // Commands runs commands. It belongs to the write side: a check never runs a declared command.

@@ -9,12 +9,12 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/engine/internal/backend/mount"
-	"gyrum.ai/engine/internal/manifest/declares"
-	"gyrum.ai/internal/mounttab"
-	"gyrum.ai/internal/state"
+	"gyrum.ai/internal/backend/mount"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/format/mounttab"
+	"gyrum.ai/internal/manifest/declares"
+	"gyrum.ai/internal/record/state"
+	"gyrum.ai/internal/util/canonical"
 )
 
 var runCapabilities = []Capability{

@@ -3,10 +3,10 @@ package host
 import (
 	"slices"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/internal/state"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/record/state"
+	"gyrum.ai/internal/util/canonical"
 )
 
 // unfinishedRuns lists the commands whose creates or removes path proves nothing, because their last run failed or was killed. Its file

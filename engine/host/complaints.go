@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/internal/effect/runnable"
-	"gyrum.ai/engine/internal/effect/unitlog"
+	"gyrum.ai/internal/effect/runnable"
+	"gyrum.ai/internal/effect/unitlog"
 )
 
 // runnableHost implements runnable.Host.

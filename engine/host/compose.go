@@ -4,15 +4,15 @@ import (
 	"context"
 	"time"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/internal/backend/compose"
-	"gyrum.ai/engine/internal/effect/readers"
-	"gyrum.ai/engine/internal/manifest/declares"
-	"gyrum.ai/internal/docker"
-	"gyrum.ai/internal/state"
-	"gyrum.ai/internal/subpath"
+	"gyrum.ai/internal/backend/compose"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/effect/readers"
+	"gyrum.ai/internal/manifest/declares"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/record/state"
+	"gyrum.ai/internal/system/docker"
+	"gyrum.ai/internal/system/fsys"
+	"gyrum.ai/internal/util/subpath"
 )
 
 var composeCapabilities = []Capability{

@@ -3,8 +3,8 @@ package host
 import (
 	"context"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/backend/compose"
+	"gyrum.ai/internal/backend/compose"
+	"gyrum.ai/internal/drift"
 )
 
 // ImageSearch restricts FindImageUpdates.

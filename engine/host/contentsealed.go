@@ -13,10 +13,10 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/host/files"
-	"gyrum.ai/engine/host/secret"
-	"gyrum.ai/engine/internal/manifest/placeholder"
-	"gyrum.ai/internal/unconfirmed"
+	"gyrum.ai/internal/manifest/placeholder"
+	"gyrum.ai/internal/record/unconfirmed"
+	"gyrum.ai/internal/system/files"
+	"gyrum.ai/internal/system/secret"
 )
 
 // A sealed copy lets an undo restore a file with secrets. Its key derives from the host's key and

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/host/files"
-	"gyrum.ai/engine/host/secret"
+	"gyrum.ai/internal/system/files"
+	"gyrum.ai/internal/system/secret"
 )
 
 func TestWhyASealedCopyCannotBeRead(t *testing.T) {

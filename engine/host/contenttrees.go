@@ -6,11 +6,11 @@ import (
 	"path"
 	"slices"
 
-	"gyrum.ai/engine/host/files"
-	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/internal/backend/archive"
-	"gyrum.ai/engine/internal/backend/unpack"
-	"gyrum.ai/internal/unconfirmed"
+	"gyrum.ai/internal/backend/archive"
+	"gyrum.ai/internal/backend/unpack"
+	"gyrum.ai/internal/record/unconfirmed"
+	"gyrum.ai/internal/system/files"
+	"gyrum.ai/internal/system/fsys"
 )
 
 // The journal does not record what a download replaces or what a recursive removal deletes, because that can be large. A login may depend

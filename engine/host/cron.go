@@ -1,6 +1,6 @@
 package host
 
-import "gyrum.ai/engine/internal/backend/cron"
+import "gyrum.ai/internal/effect/cron"
 
 // cronHost implements cron.Host. What keeps cron from running a job is a part of file_stat, because the lock files of existing catalogs
 // grant the type no other capability.

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/host/hosttest"
+	"gyrum.ai/internal/drift"
 )
 
 // cronLog is a service manager whose journal gives one answer to all questions.

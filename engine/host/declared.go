@@ -3,10 +3,10 @@ package host
 import (
 	"context"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/internal/backend/livestate"
-	"gyrum.ai/engine/internal/manifest/declares"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/manifest/declares"
+	"gyrum.ai/internal/system/fsys"
+	"gyrum.ai/internal/system/livestate"
 )
 
 // Packages, units, users and groups have plain names, and all four can have the same one. Only the resource type

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/manifest/declares"
-	"gyrum.ai/internal/linediff"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/manifest/declares"
+	"gyrum.ai/internal/util/linediff"
 )
 
 // OwnLines returns the lines of a text that a resource declares, by number.

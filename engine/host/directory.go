@@ -5,8 +5,8 @@ import (
 	"path"
 	"strings"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/files"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/system/files"
 )
 
 var directoryCapabilities = []Capability{

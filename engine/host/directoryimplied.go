@@ -4,11 +4,11 @@ import (
 	"context"
 	"path"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/host/files"
-	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/internal/manifest/implied"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/manifest/implied"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/system/files"
+	"gyrum.ai/internal/system/fsys"
 )
 
 // makeImplied creates a home for its user and the user's primary group, or a parent for the owner and group of the directory above it.

@@ -3,9 +3,9 @@ package host_test
 import (
 	"testing"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/host/hosttest"
+	"gyrum.ai/internal/drift"
 )
 
 // Undo and cleanup find an effect through the resource that it is recorded for.

@@ -7,17 +7,17 @@ import (
 	"strings"
 	"sync"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/backend/hostname"
-	"gyrum.ai/engine/internal/backend/livestate"
-	"gyrum.ai/engine/internal/backend/mount"
-	"gyrum.ai/engine/internal/effect/hba"
-	"gyrum.ai/engine/internal/effect/needs"
-	"gyrum.ai/engine/internal/effect/readers"
-	"gyrum.ai/engine/internal/effect/variables"
-	"gyrum.ai/engine/internal/history/undorole"
-	"gyrum.ai/internal/problem"
-	"gyrum.ai/internal/state"
+	"gyrum.ai/internal/backend/hostname"
+	"gyrum.ai/internal/backend/mount"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/effect/hba"
+	"gyrum.ai/internal/effect/needs"
+	"gyrum.ai/internal/effect/readers"
+	"gyrum.ai/internal/effect/variables"
+	"gyrum.ai/internal/history/undorole"
+	"gyrum.ai/internal/record/problem"
+	"gyrum.ai/internal/record/state"
+	"gyrum.ai/internal/system/livestate"
 )
 
 // resolver is an optional interface of Units, for a running system.

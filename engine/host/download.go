@@ -8,15 +8,15 @@ import (
 	"path"
 	"slices"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/host/files"
-	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/internal/backend/archive"
-	"gyrum.ai/engine/internal/backend/fetch"
-	"gyrum.ai/engine/internal/backend/unpack"
-	"gyrum.ai/engine/internal/history/urls"
+	"gyrum.ai/internal/backend/archive"
+	"gyrum.ai/internal/backend/unpack"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/history/urls"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/system/fetch"
+	"gyrum.ai/internal/system/files"
+	"gyrum.ai/internal/system/fsys"
+	"gyrum.ai/internal/util/canonical"
 )
 
 var downloadCapabilities = []Capability{

@@ -5,11 +5,11 @@ import (
 	"path"
 	"strings"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/engine/host/files"
-	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/internal/backend/unpack"
+	"gyrum.ai/internal/backend/unpack"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/system/files"
+	"gyrum.ai/internal/system/fsys"
+	"gyrum.ai/internal/util/canonical"
 )
 
 // archiveAt returns the directory of an archive, with what other resources declare inside it.

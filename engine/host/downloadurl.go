@@ -4,10 +4,10 @@ import (
 	"context"
 	"io"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/host/files"
-	"gyrum.ai/engine/internal/history/urls"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/history/urls"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/system/files"
 )
 
 func (r liveReader) LastMatched(id string) drift.Resource {

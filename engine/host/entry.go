@@ -4,10 +4,10 @@ import (
 	"context"
 	"errors"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/internal/format"
-	"gyrum.ai/engine/internal/format/keyed"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/format"
+	"gyrum.ai/internal/format/keyed"
+	"gyrum.ai/internal/record/fault"
 )
 
 var entryCapabilities = []Capability{

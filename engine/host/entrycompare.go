@@ -3,7 +3,7 @@ package host
 import (
 	"context"
 
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/drift"
 )
 
 // CompareEntry is Compare for a resource that writes a line, a block or a key into a shared file. Want is the file as it would be after only

@@ -4,12 +4,12 @@ import (
 	"bytes"
 	"cmp"
 
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/internal/effect/layers"
-	"gyrum.ai/engine/internal/format"
-	"gyrum.ai/engine/internal/format/ini"
-	"gyrum.ai/internal/problem"
+	"gyrum.ai/internal/effect/layers"
+	"gyrum.ai/internal/format"
+	"gyrum.ai/internal/format/ini"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/record/problem"
+	"gyrum.ai/internal/system/fsys"
 )
 
 // configFiles reads the files that a program reads besides a declared one.

@@ -11,15 +11,15 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/host/files"
-	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/host/secret"
-	"gyrum.ai/engine/internal/backend/cron"
-	"gyrum.ai/engine/internal/effect/aptfiles"
-	"gyrum.ai/engine/internal/manifest/keep"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/effect/aptfiles"
+	"gyrum.ai/internal/effect/cron"
+	"gyrum.ai/internal/manifest/keep"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/system/files"
+	"gyrum.ai/internal/system/fsys"
+	"gyrum.ai/internal/system/secret"
+	"gyrum.ai/internal/util/canonical"
 )
 
 var fileCapabilities = []Capability{

@@ -9,12 +9,12 @@ import (
 	"strconv"
 	"strings"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/files"
-	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/internal/backend/fetch"
-	"gyrum.ai/engine/internal/history/undorole"
-	"gyrum.ai/engine/internal/manifest/keep"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/history/undorole"
+	"gyrum.ai/internal/manifest/keep"
+	"gyrum.ai/internal/system/fetch"
+	"gyrum.ai/internal/system/files"
+	"gyrum.ai/internal/system/fsys"
 )
 
 var accessCapabilities = []Capability{

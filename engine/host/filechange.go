@@ -9,12 +9,12 @@ import (
 	"slices"
 	"sync"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/host/files"
-	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/internal/effect/readers"
-	"gyrum.ai/engine/internal/format"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/effect/readers"
+	"gyrum.ai/internal/format"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/system/files"
+	"gyrum.ai/internal/system/fsys"
 )
 
 // moment is when a change of the file system happens within its group.

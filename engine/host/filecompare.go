@@ -8,12 +8,12 @@ import (
 	"io/fs"
 	"slices"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/envfile"
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/internal/history/undorole"
-	"gyrum.ai/engine/internal/manifest/placeholder"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/format/envfile"
+	"gyrum.ai/internal/history/undorole"
+	"gyrum.ai/internal/manifest/placeholder"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/system/fsys"
 )
 
 // Comparison is the content at the path of a resource, and the one that it declares. It is for people who may read both,

@@ -9,13 +9,13 @@ import (
 	"slices"
 	"sync"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/host/files"
-	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/host/lines"
-	"gyrum.ai/engine/internal/format"
-	"gyrum.ai/engine/internal/format/ini"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/format"
+	"gyrum.ai/internal/format/ini"
+	"gyrum.ai/internal/format/lines"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/system/files"
+	"gyrum.ai/internal/system/fsys"
 )
 
 // maxLineFile is the largest file in which gyrum manages lines. Anything larger is data.

@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"path"
 
-	"gyrum.ai/engine/host/files"
-	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/internal/backend/archive"
+	"gyrum.ai/internal/backend/archive"
+	"gyrum.ai/internal/system/files"
+	"gyrum.ai/internal/system/fsys"
 )
 
 // Labels is a host's SELinux policy. Paths have no symlinks among their parents.

@@ -5,8 +5,8 @@ import (
 	"io"
 	"path"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/files"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/system/files"
 )
 
 // streamAbove is the size above which a declared content is not held in memory.

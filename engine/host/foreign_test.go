@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/system/fsys"
 )
 
 // A user made a file in /tmp with the declared content and has it open. The owner or mode alone is to change. The user

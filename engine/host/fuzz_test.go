@@ -5,11 +5,11 @@ import (
 	"context"
 	"testing"
 
-	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host"
+	"gyrum.ai/internal/util/canonical"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/hosttest"
+	"gyrum.ai/internal/drift"
 )
 
 // FuzzCapabilities sends any request to any capability of both sides, without the scope check that limits plugins.

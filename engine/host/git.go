@@ -10,15 +10,15 @@ import (
 	"strings"
 	"time"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/host/files"
-	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/internal/backend/checkout"
-	"gyrum.ai/engine/internal/backend/fetch"
-	"gyrum.ai/engine/internal/backend/unpack"
-	"gyrum.ai/internal/lazy"
+	"gyrum.ai/internal/backend/checkout"
+	"gyrum.ai/internal/backend/unpack"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/system/fetch"
+	"gyrum.ai/internal/system/files"
+	"gyrum.ai/internal/system/fsys"
+	"gyrum.ai/internal/util/canonical"
+	"gyrum.ai/internal/util/lazy"
 )
 
 var gitCapabilities = []Capability{

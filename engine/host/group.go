@@ -9,8 +9,8 @@ import (
 	"slices"
 	"sync"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/fault"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/record/fault"
 )
 
 // Group collects the effects that the actions of a group ask for, so that the writer can perform them together: one apt

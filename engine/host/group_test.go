@@ -11,8 +11,8 @@ import (
 	"syscall"
 	"testing"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
+	"gyrum.ai/internal/drift"
 )
 
 // files declares one file for each name.

@@ -3,9 +3,9 @@ package host
 import (
 	"path"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/files"
-	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/system/files"
+	"gyrum.ai/internal/system/fsys"
 )
 
 // heldFile is an old file under a second, temporary name. Unlike a copy, it keeps its ACL and its

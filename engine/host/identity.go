@@ -5,12 +5,12 @@ import (
 	"strings"
 	"time"
 
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/internal/backend/hostname"
-	"gyrum.ai/engine/internal/backend/locale"
-	"gyrum.ai/engine/internal/backend/timezone"
-	"gyrum.ai/engine/internal/firewall"
-	"gyrum.ai/internal/state"
+	"gyrum.ai/internal/backend/firewall"
+	"gyrum.ai/internal/backend/hostname"
+	"gyrum.ai/internal/backend/locale"
+	"gyrum.ai/internal/backend/timezone"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/record/state"
 )
 
 var identityCapabilities = []Capability{

@@ -10,13 +10,13 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/host/files"
-	"gyrum.ai/engine/host/secret"
-	"gyrum.ai/engine/internal/manifest/declares"
-	"gyrum.ai/engine/internal/manifest/placeholder"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/manifest/declares"
+	"gyrum.ai/internal/manifest/placeholder"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/system/files"
+	"gyrum.ai/internal/system/secret"
+	"gyrum.ai/internal/util/canonical"
 )
 
 // secretValues resolves the field secrets by name, and makes the escaped values known as secrets too.

@@ -8,12 +8,12 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/internal/backend/livestate"
-	"gyrum.ai/engine/internal/effect/readers"
-	"gyrum.ai/internal/outcome"
-	"gyrum.ai/internal/subpath"
+	"gyrum.ai/internal/effect/readers"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/record/outcome"
+	"gyrum.ai/internal/system/fsys"
+	"gyrum.ai/internal/system/livestate"
+	"gyrum.ai/internal/util/subpath"
 )
 
 // This file validates changes after they have happened, on a host that allows no copy of itself.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/host/files"
+	"gyrum.ai/internal/system/files"
 )
 
 // A service can restart by itself at any moment. If the recorded time of a change precedes the

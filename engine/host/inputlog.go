@@ -7,10 +7,10 @@ import (
 	"slices"
 	"sync"
 
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/internal/systemdpath"
-	"gyrum.ai/internal/state"
+	"gyrum.ai/internal/format/systemdpath"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/record/state"
+	"gyrum.ai/internal/system/fsys"
 )
 
 // maxLoggedInputs is the number of entries above which the oldest undeclared ones are dropped.

@@ -11,12 +11,12 @@ import (
 	"testing"
 	"time"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/host/account"
-	"gyrum.ai/engine/host/files"
-	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/internal/poll"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/system/files"
+	"gyrum.ai/internal/system/fsys"
+	"gyrum.ai/internal/util/poll"
 )
 
 // measured is the kernel's file system. It counts the bytes that are read from files.

@@ -6,9 +6,9 @@ import (
 	"regexp"
 	"strings"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/lines"
-	"gyrum.ai/engine/internal/format"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/format"
+	"gyrum.ai/internal/format/lines"
 )
 
 var lineCapabilities = []Capability{

@@ -7,15 +7,15 @@ import (
 	"strings"
 	"sync"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/host/files"
-	"gyrum.ai/engine/host/secret"
-	"gyrum.ai/engine/internal/backend/livestate"
-	"gyrum.ai/engine/internal/backend/nftables"
-	"gyrum.ai/engine/internal/effect/readers"
-	"gyrum.ai/engine/internal/firewall"
-	"gyrum.ai/internal/state"
+	"gyrum.ai/internal/backend/firewall"
+	"gyrum.ai/internal/backend/nftables"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/effect/readers"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/record/state"
+	"gyrum.ai/internal/system/files"
+	"gyrum.ai/internal/system/livestate"
+	"gyrum.ai/internal/system/secret"
 )
 
 // liveReader and liveWriter implement the interfaces of livestate, and what the packages of live types add to them.

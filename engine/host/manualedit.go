@@ -4,11 +4,11 @@ import (
 	"context"
 	"strings"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/secret"
-	"gyrum.ai/engine/internal/history/edits"
-	"gyrum.ai/engine/internal/manifest/placeholder"
-	"gyrum.ai/internal/manualedit"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/history/edits"
+	"gyrum.ai/internal/manifest/placeholder"
+	"gyrum.ai/internal/record/manualedit"
+	"gyrum.ai/internal/system/secret"
 )
 
 // ManualEdit returns the fields with which a resource would declare what the host has. item is the resource's item in a check. The

@@ -6,9 +6,9 @@ import (
 	"path"
 	"slices"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/internal/backend/mount"
+	"gyrum.ai/internal/backend/mount"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/record/fault"
 )
 
 var mountCapabilities = []Capability{

@@ -1,8 +1,8 @@
 package host
 
 import (
-	"gyrum.ai/engine/host/confine"
-	"gyrum.ai/engine/internal/backend/nftables"
+	"gyrum.ai/internal/backend/nftables"
+	"gyrum.ai/internal/system/confine"
 )
 
 var nftablesCapabilities = []Capability{

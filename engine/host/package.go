@@ -5,10 +5,10 @@ import (
 	"encoding/json"
 	"slices"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/internal/pkgdb"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/system/pkgdb"
+	"gyrum.ai/internal/util/canonical"
 )
 
 // Packages answers questions about packages. Its errors are faults (package fault). A database that cannot be read is

@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/host/hosttest"
+	"gyrum.ai/internal/drift"
 )
 
 func TestAnotherPackageSatisfiesADeclaredOne(t *testing.T) {

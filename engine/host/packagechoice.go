@@ -5,8 +5,8 @@ import (
 	"encoding/json"
 	"strings"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/util/canonical"
 )
 
 // packageChoice decides which of several packages that serve the same purpose a host gets.

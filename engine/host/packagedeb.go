@@ -7,12 +7,12 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/host/files"
-	"gyrum.ai/engine/internal/history/urls"
-	"gyrum.ai/engine/internal/pkgdb"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/history/urls"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/system/files"
+	"gyrum.ai/internal/system/pkgdb"
+	"gyrum.ai/internal/util/canonical"
 )
 
 // debsDir has a file for each package that gyrum installed from a .deb, with its digest, its version and the digest of its files. Like dpkg's

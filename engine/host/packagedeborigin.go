@@ -3,8 +3,8 @@ package host
 import (
 	"context"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/pkgdb"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/system/pkgdb"
 )
 
 // declaredDebs returns the packages that are declared with a file: those that are installed from it, and the others.

@@ -9,10 +9,10 @@ import (
 	"path"
 	"slices"
 
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/host/files"
-	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/internal/subpath"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/system/files"
+	"gyrum.ai/internal/system/fsys"
+	"gyrum.ai/internal/util/subpath"
 )
 
 // keptDebsDir has the files that gyrum installed, as PACKAGE/SHA256.deb. An undo needs them, because a URL can

@@ -5,9 +5,9 @@ import (
 	"context"
 	"strings"
 
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/internal/advice"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/system/fsys"
+	"gyrum.ai/internal/util/advice"
 )
 
 // undecided returns an error if apt may answer otherwise once the earlier resources are applied,

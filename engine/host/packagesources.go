@@ -4,9 +4,9 @@ import (
 	"context"
 	"slices"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/internal/effect/aptfiles"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/effect/aptfiles"
+	"gyrum.ai/internal/record/fault"
 )
 
 // sourceChecker is optional for a PackageWriter. CheckSource returns an error if the repositories in a source file are not usable.

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/drift"
 )
 
 // PackageUpdates answers questions about a host's package lists and the updates in them. It writes nothing.

@@ -4,7 +4,7 @@ import (
 	"context"
 	"strings"
 
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/drift"
 )
 
 func declaresVersion(res *drift.Resource) bool {

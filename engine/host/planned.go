@@ -6,10 +6,10 @@ import (
 	"io/fs"
 	"slices"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/files"
-	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/internal/effect/readers"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/effect/readers"
+	"gyrum.ai/internal/system/files"
+	"gyrum.ai/internal/system/fsys"
 )
 
 // plannedChanges returns the paths of some resources as they will be. Large files are left out unless a validator may need them.

@@ -6,8 +6,8 @@ import (
 	"io"
 	"net"
 
-	"gyrum.ai/engine/host/confine"
-	"gyrum.ai/engine/internal/postgres"
+	"gyrum.ai/internal/backend/postgres"
+	"gyrum.ai/internal/system/confine"
 )
 
 var postgresCapabilities = []Capability{

@@ -1,8 +1,8 @@
 package host
 
 import (
-	"gyrum.ai/engine/host/confine"
-	"gyrum.ai/engine/internal/postgres"
+	"gyrum.ai/internal/backend/postgres"
+	"gyrum.ai/internal/system/confine"
 )
 
 var grantCapabilities = []Capability{

@@ -8,11 +8,11 @@ import (
 	"slices"
 	"sync"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/files"
-	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/internal/effect/readers"
-	"gyrum.ai/internal/outcome"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/effect/readers"
+	"gyrum.ai/internal/record/outcome"
+	"gyrum.ai/internal/system/files"
+	"gyrum.ai/internal/system/fsys"
 )
 
 // Postponed holds the validators that could not run because the plan has yet to install them. Their files take their places, since a

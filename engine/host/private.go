@@ -9,15 +9,15 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/engine/host/envfile"
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/host/files"
-	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/host/secret"
-	"gyrum.ai/engine/internal/manifest/placeholder"
-	"gyrum.ai/internal/state"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/format/envfile"
+	"gyrum.ai/internal/manifest/placeholder"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/record/state"
+	"gyrum.ai/internal/system/files"
+	"gyrum.ai/internal/system/fsys"
+	"gyrum.ai/internal/system/secret"
+	"gyrum.ai/internal/util/canonical"
 )
 
 // The one rule about values: what not every user of the host may read does not leave the host side. A plugin gets the

@@ -5,10 +5,10 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/system/fsys"
+	"gyrum.ai/internal/util/canonical"
 )
 
 // marker is in every private place of these tests, and in no reply.

@@ -8,10 +8,10 @@ import (
 	"sync"
 	"unicode/utf8"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/host/secret"
-	"gyrum.ai/engine/internal/program"
+	"gyrum.ai/internal/backend/program"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/system/secret"
 )
 
 var programCapabilities = []Capability{

@@ -5,10 +5,10 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/host/hosttest"
-	"gyrum.ai/engine/internal/program"
+	"gyrum.ai/internal/backend/program"
+	"gyrum.ai/internal/drift"
 )
 
 // oneProgram has the templates of every type, and returns one result for each query.

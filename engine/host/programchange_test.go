@@ -5,11 +5,11 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/host/hosttest"
-	"gyrum.ai/engine/internal/backend/jail"
-	"gyrum.ai/engine/internal/program"
+	"gyrum.ai/internal/backend/jail"
+	"gyrum.ai/internal/backend/program"
+	"gyrum.ai/internal/drift"
 )
 
 // printedBy returns the output of a change, or its error if it fails. The resource has a secret,

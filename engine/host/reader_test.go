@@ -7,10 +7,10 @@ import (
 	"testing"
 
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/internal/system/fsys"
 
-	"gyrum.ai/engine/host/files"
-	"gyrum.ai/engine/host/secret"
+	"gyrum.ai/internal/system/files"
+	"gyrum.ai/internal/system/secret"
 )
 
 func TestFileStatReplies(t *testing.T) {

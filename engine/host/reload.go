@@ -6,10 +6,10 @@ import (
 	"path"
 	"slices"
 
-	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/internal/systemdpath"
-	"gyrum.ai/internal/state"
+	"gyrum.ai/internal/format/systemdpath"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/record/state"
+	"gyrum.ai/internal/util/canonical"
 )
 
 // bootedDir exists while systemd runs as the first process, see sd_booted(3).

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"gyrum.ai/engine/host/fault"
+	"gyrum.ai/internal/record/fault"
 )
 
 // An effect may restore the content that an older record has. That record must then not match a process that was

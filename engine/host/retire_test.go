@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/drift"
 )
 
 const absentBob = `{"type":"user","id":"user:bob","name":"bob","state":"absent"}`

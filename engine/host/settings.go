@@ -5,8 +5,8 @@ import (
 	"path"
 	"strings"
 
-	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/internal/backend/livestate"
+	"gyrum.ai/internal/system/fsys"
+	"gyrum.ai/internal/system/livestate"
 )
 
 // readSettings returns the content of another program's configuration file, or nil if there is none.

@@ -4,10 +4,10 @@ import (
 	"context"
 	"time"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/effect/sshd"
-	"gyrum.ai/engine/internal/format"
-	"gyrum.ai/internal/passwd"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/effect/sshd"
+	"gyrum.ai/internal/format"
+	"gyrum.ai/internal/format/passwd"
 )
 
 // JudgeSSH predicts the effect of actions, which are verbs by resource id. Without actions, it describes the host as it is. What

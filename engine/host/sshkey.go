@@ -4,12 +4,12 @@ import (
 	"context"
 	"slices"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/host/files"
-	"gyrum.ai/engine/host/lines"
-	"gyrum.ai/engine/internal/effect/sshd"
-	"gyrum.ai/engine/internal/format"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/effect/sshd"
+	"gyrum.ai/internal/format"
+	"gyrum.ai/internal/format/lines"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/system/files"
 )
 
 var sshKeyCapabilities = []Capability{

@@ -9,15 +9,15 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host"
+	"gyrum.ai/internal/util/canonical"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/account"
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/hosttest"
-	"gyrum.ai/engine/host/secret"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/system/files"
+	"gyrum.ai/internal/system/secret"
 )
 
 // stage is a model host with one reader and one writer. It records what the writer reports.

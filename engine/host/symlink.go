@@ -4,8 +4,8 @@ import (
 	"context"
 	"path"
 
-	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/engine/host/files"
+	"gyrum.ai/internal/system/files"
+	"gyrum.ai/internal/util/canonical"
 )
 
 var linkEffects = []Capability{

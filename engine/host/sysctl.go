@@ -1,6 +1,6 @@
 package host
 
-import "gyrum.ai/engine/internal/backend/sysctl"
+import "gyrum.ai/internal/backend/sysctl"
 
 var sysctlCapabilities = []Capability{
 	{

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"sync"
 
-	"gyrum.ai/engine/host/confine"
+	"gyrum.ai/internal/system/confine"
 )
 
 // Side is the half of the capabilities that one belongs to.

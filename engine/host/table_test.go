@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/engine/host/confine"
+	"gyrum.ai/internal/system/confine"
 )
 
 // Every row needs a unique name, a text, and a handler for its side.

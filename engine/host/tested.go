@@ -4,7 +4,7 @@ import (
 	"context"
 	"path"
 
-	"gyrum.ai/engine/internal/effect/readers"
+	"gyrum.ai/internal/effect/readers"
 )
 
 // PartlyUndoing returns the context for an undo that may lead to a mixture of files which the host

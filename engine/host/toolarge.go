@@ -1,8 +1,8 @@
 package host
 
 import (
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/fault"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/record/fault"
 )
 
 // tooLargeForCustom returns the error for a file that was not read, and nil for a built-in type. Those act on the flag in the reply. A

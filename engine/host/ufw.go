@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 
-	"gyrum.ai/engine/host/confine"
-	"gyrum.ai/engine/internal/backend/ufw"
+	"gyrum.ai/internal/backend/ufw"
+	"gyrum.ai/internal/system/confine"
 )
 
 var ufwCapabilities = []Capability{

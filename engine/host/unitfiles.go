@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/host/files"
-	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/internal/systemdpath"
+	"gyrum.ai/internal/format/systemdpath"
+	"gyrum.ai/internal/system/files"
+	"gyrum.ai/internal/system/fsys"
 )
 
 // watchUnitFiles performs an effect that may change unit files without naming them: a package installation or a

@@ -4,7 +4,7 @@ import (
 	"context"
 	"strings"
 
-	"gyrum.ai/engine/internal/systemdpath"
+	"gyrum.ai/internal/format/systemdpath"
 )
 
 // hasOtherGenerators reports whether the host has a generator that is not systemd's own. Nothing lists the files that such a generator

@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"time"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/backend/livestate"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/system/livestate"
 )
 
 // UnitHealth is the health probe of a unit. At least one of TCP and HTTP is set.

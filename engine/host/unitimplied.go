@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/drift"
 )
 
 // addImplied adds to the state of a unit the files that it reads without listing them.

@@ -9,10 +9,10 @@ import (
 	"strings"
 	"time"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/internal/effect/unitlog"
-	"gyrum.ai/engine/internal/manifest/declares"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/effect/unitlog"
+	"gyrum.ai/internal/manifest/declares"
+	"gyrum.ai/internal/record/fault"
 )
 
 var unitCapabilities = []Capability{

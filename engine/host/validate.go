@@ -6,10 +6,10 @@ import (
 	"slices"
 	"time"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/internal/backend/cron"
-	"gyrum.ai/engine/internal/effect/readers"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/effect/cron"
+	"gyrum.ai/internal/effect/readers"
+	"gyrum.ai/internal/record/fault"
 )
 
 // PathChange is one path as it will be.

@@ -14,13 +14,13 @@ import (
 	"sync/atomic"
 	"time"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/host/files"
-	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/host/secret"
-	"gyrum.ai/engine/internal/effect/readers"
-	"gyrum.ai/engine/internal/program"
+	"gyrum.ai/internal/backend/program"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/effect/readers"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/system/files"
+	"gyrum.ai/internal/system/fsys"
+	"gyrum.ai/internal/system/secret"
 )
 
 // WriteConfig has the parts of a host that a Writer changes.

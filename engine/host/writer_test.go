@@ -11,13 +11,13 @@ import (
 
 	"pgregory.net/rapid"
 
-	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host"
-	"gyrum.ai/internal/seed"
+	"gyrum.ai/internal/util/canonical"
+	"gyrum.ai/internal/util/seed"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/fault"
 	"gyrum.ai/engine/host/hosttest"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/record/fault"
 )
 
 func init() { seed.Rapid() }

@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"io/fs"
 
-	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/internal/advice"
-	"gyrum.ai/internal/state"
+	"gyrum.ai/internal/record/state"
+	"gyrum.ai/internal/system/fsys"
+	"gyrum.ai/internal/util/advice"
+	"gyrum.ai/internal/util/canonical"
 )
 
 // Anchor replaces the runs that a retention has removed, so that the chain of the remaining runs still has a

@@ -3,9 +3,9 @@ package journal
 import (
 	"testing"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/host/hosttest"
+	"gyrum.ai/internal/drift"
 )
 
 // BenchmarkRun measures the journal of an apply of 100 files, without the time for syncing.

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 
-	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/internal/system/fsys"
 )
 
 // Follower returns the records of all runs in the order in which they were written, including records that are

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/internal/state"
+	"gyrum.ai/internal/record/state"
 )
 
 // TestOlderFormats reads the journals that older versions of gyrum wrote, and continues them. When Version increases, add

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"slices"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/internal/state"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/record/state"
+	"gyrum.ai/internal/system/fsys"
 )
 
 // checkBeforeApply returns an error if a file that an apply needs is too new. These files are checked together with the journal, so that

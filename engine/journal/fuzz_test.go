@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/internal/state"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/record/state"
 )
 
 // FuzzRecords puts any bytes into a run's file, the anchor and a saved check. Every reader must survive them, and another apply

@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"io/fs"
 
-	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/internal/system/fsys"
+	"gyrum.ai/internal/util/canonical"
 )
 
 // headName is a file beside the runs that names their newest record. A chain alone does not show that its end was cut off.

@@ -10,10 +10,10 @@ import (
 	"testing"
 	"time"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/host/hosttest"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/system/fsys"
 )
 
 const stateDir = "/var/lib/gyrum"

@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"gyrum.ai/engine/host/own"
+	"gyrum.ai/internal/system/own"
 )
 
 // KernelLock is the Locker of a real host: an open file description lock (fcntl(2), F_OFD_SETLK). The kernel releases

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/drift"
 )
 
 // LockName is the name of the locked file in the state folder.

@@ -7,9 +7,9 @@ import (
 	"fmt"
 	"io"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/host/own"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/system/fsys"
+	"gyrum.ai/internal/system/own"
 )
 
 // Machine returns an id of the machine, derived from /etc/machine-id as machine-id(5) advises. It is empty if there is none.

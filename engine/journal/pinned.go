@@ -1,9 +1,9 @@
 package journal
 
 import (
-	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/host/own"
-	"gyrum.ai/internal/state"
+	"gyrum.ai/internal/record/state"
+	"gyrum.ai/internal/system/fsys"
+	"gyrum.ai/internal/system/own"
 )
 
 // PinnedHost returns the host of the last apply if gyrum has ever set this machine's hostname, and otherwise "". From then on, the

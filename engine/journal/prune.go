@@ -9,7 +9,7 @@ import (
 
 	"github.com/oklog/ulid/v2"
 
-	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/internal/system/fsys"
 )
 
 // Retention limits which runs are kept. A zero field sets no limit.

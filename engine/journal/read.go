@@ -10,8 +10,8 @@ import (
 	"sync"
 	"time"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/system/fsys"
 )
 
 // ErrNoRun is wrapped by the error for a run that is not in the journal.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/drift"
 )
 
 // A reader fills the gap before the first item of a plan, so that references keep their numbers after a record is lost.

@@ -8,10 +8,10 @@ import (
 	"slices"
 	"time"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/system/fsys"
+	"gyrum.ai/internal/util/canonical"
 )
 
 // The kinds of record, in the order in which a run has them.

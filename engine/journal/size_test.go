@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/internal/system/fsys"
 )
 
 // A damaged file can claim any size. Nobody reads it to its end.

@@ -11,10 +11,10 @@ import (
 	"strconv"
 	"time"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/host/own"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/system/fsys"
+	"gyrum.ai/internal/system/own"
+	"gyrum.ai/internal/util/canonical"
 )
 
 // ErrNewer is wrapped by the error for a journal in a format that this version of gyrum does not know.

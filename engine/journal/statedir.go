@@ -7,9 +7,9 @@ import (
 	"math"
 	"strings"
 
-	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/host/own"
-	"gyrum.ai/internal/tool"
+	"gyrum.ai/internal/system/fsys"
+	"gyrum.ai/internal/system/own"
+	"gyrum.ai/internal/util/tool"
 )
 
 // The names in the state folder.

@@ -3,8 +3,8 @@ package journal_test
 import (
 	"testing"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/journal"
+	"gyrum.ai/internal/drift"
 )
 
 func TestAPatchIsNoApply(t *testing.T) {

@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"time"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/files"
-	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/internal/advice"
-	"gyrum.ai/internal/state"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/record/state"
+	"gyrum.ai/internal/system/files"
+	"gyrum.ai/internal/system/fsys"
+	"gyrum.ai/internal/util/advice"
 )
 
 // Pause is a time without applies.

@@ -8,10 +8,10 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/backend/livestate"
-	"gyrum.ai/engine/internal/backend/mount"
-	"gyrum.ai/internal/subpath"
+	"gyrum.ai/internal/backend/mount"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/system/livestate"
+	"gyrum.ai/internal/util/subpath"
 )
 
 // mountState returns what the step saw of its mount point. It is empty for a step that mounts nothing.

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/util/canonical"
 )
 
 // bindModules adds the apply module to the items of custom types. The catalog supplies that code, so an approval has to cover it.

@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"testing"
 
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/drift"
 )
 
 func TestChangeDigestCoversCiphertextsAndCustomPlugins(t *testing.T) {

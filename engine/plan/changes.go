@@ -7,11 +7,11 @@ import (
 	"strconv"
 	"strings"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/engine/internal/backend/mount"
-	"gyrum.ai/engine/internal/systemdpath"
-	"gyrum.ai/internal/subpath"
+	"gyrum.ai/internal/backend/mount"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/format/systemdpath"
+	"gyrum.ai/internal/util/canonical"
+	"gyrum.ai/internal/util/subpath"
 )
 
 // Changes is an index of steps whose actions change the host. It answers what those changes mean for another resource without

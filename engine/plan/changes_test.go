@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/drift"
 )
 
 // inputNames returns the inputs of s that the action of by changes.

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"slices"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/util/canonical"
 )
 
 // diffType fills in the decisions of those steps of one type that could be observed. changing is nil in the first round.

@@ -4,9 +4,9 @@ import (
 	"encoding/json"
 	"slices"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/history/pathkind"
-	"gyrum.ai/internal/subpath"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/history/pathkind"
+	"gyrum.ai/internal/util/subpath"
 )
 
 // displacement is a path that changes its kind, as from a directory to a symlink. A generated

@@ -1,7 +1,7 @@
 package plan
 
 import (
-	"gyrum.ai/engine/internal/effect/exposure"
+	"gyrum.ai/internal/effect/exposure"
 )
 
 // blockExposing blocks the steps that would open a secret or private data to other users.

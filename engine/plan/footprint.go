@@ -4,9 +4,9 @@ import (
 	"path"
 	"strings"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/engine/internal/backend/livekind"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/record/livekind"
+	"gyrum.ai/internal/util/canonical"
 )
 
 // footprint is what a resource's action can change on the host, worked out from its declared fields and its type's plugin.cue.

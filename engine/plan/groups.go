@@ -6,7 +6,7 @@ import (
 	"path"
 	"slices"
 
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/drift"
 )
 
 // Group is a part of a plan whose actions an apply performs together: neighbours that change things of one kind and do not

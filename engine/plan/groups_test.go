@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/drift"
 )
 
 // step returns an acting step from "role kind path", such as "web file /etc/a". A trailing "!" makes it one that does not act.

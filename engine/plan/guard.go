@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/drift"
 )
 
 // guard blocks the steps that Options.Guard refuses. What exists only because of them is held back.

@@ -6,10 +6,10 @@ import (
 	"maps"
 	"slices"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/internal/lazy"
-	"gyrum.ai/internal/runstate"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/record/runstate"
+	"gyrum.ai/internal/util/canonical"
+	"gyrum.ai/internal/util/lazy"
 )
 
 // reasonReplica marks an item that waits for a database's primary. It enters no hash, because it ends when the same rollout reaches the

@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"testing"
 
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/drift"
 )
 
 // An undo is planned while the new version crashes, and the host plans again before it acts.

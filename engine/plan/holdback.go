@@ -5,9 +5,9 @@ import (
 	"path"
 	"slices"
 
-	"gyrum.ai/engine/internal/backend/mount"
-	"gyrum.ai/engine/internal/history/baseline"
-	"gyrum.ai/engine/internal/systemdpath"
+	"gyrum.ai/engine/baseline"
+	"gyrum.ai/internal/backend/mount"
+	"gyrum.ai/internal/format/systemdpath"
 )
 
 // Failures are steps that did not bring about what they declare. They hold back the steps that could have needed it, and no

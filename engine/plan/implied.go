@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"slices"
 
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/drift"
 )
 
 // ImpliedInputs returns the paths that a unit's step has observed as inputs which the unit does not

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"slices"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/backend/mount"
-	"gyrum.ai/engine/internal/history/undorole"
-	"gyrum.ai/internal/subpath"
+	"gyrum.ai/internal/backend/mount"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/history/undorole"
+	"gyrum.ai/internal/util/subpath"
 )
 
 // place returns the path at which the step changes something, or "".

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"sync"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/util/canonical"
 )
 
 // observe asks for the state of every resource and for a first decision, all types at once.

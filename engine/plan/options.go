@@ -8,11 +8,11 @@ import (
 	"slices"
 	"time"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/internal/effect/exposure"
 	"gyrum.ai/engine/journal"
-	"gyrum.ai/internal/problem"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/effect/exposure"
+	"gyrum.ai/internal/record/problem"
+	"gyrum.ai/internal/system/fsys"
 )
 
 // BaseRole is the role that every host of a catalog carries when the catalog has it. It comes before all others.

@@ -5,8 +5,8 @@ import (
 	"encoding/json"
 	"slices"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/systemdpath"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/format/systemdpath"
 )
 
 // order returns the steps that have an item, in the order of execution. That is the order of the manifests, with these exceptions:

@@ -3,7 +3,7 @@ package plan
 import (
 	"slices"
 
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/drift"
 )
 
 // beforePackages moves the steps that prepare a package before the first step that installs one, and has every such step follow them.

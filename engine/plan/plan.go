@@ -6,8 +6,8 @@ import (
 	"maps"
 	"slices"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/internal/problem"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/record/problem"
 )
 
 // Plan is what one look at a host found, and what an apply would do about it.

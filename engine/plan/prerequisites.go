@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/systemdpath"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/format/systemdpath"
 )
 
 // resolvePrerequisites looks, for everything that an action needs and the host lacks, for an earlier step that brings it. A step

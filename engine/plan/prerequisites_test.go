@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/drift"
 )
 
 func TestTheLikeliestForAUnitHasItsName(t *testing.T) {

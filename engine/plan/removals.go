@@ -3,11 +3,11 @@ package plan
 import (
 	"slices"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/backend/livestate"
-	"gyrum.ai/engine/internal/history/baseline"
-	"gyrum.ai/engine/internal/history/kinds"
-	"gyrum.ai/internal/runstate"
+	"gyrum.ai/engine/baseline"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/history/kinds"
+	"gyrum.ai/internal/record/runstate"
+	"gyrum.ai/internal/system/livestate"
 )
 
 // orderRemovals moves the steps that prune something. A service stops as late as it can.

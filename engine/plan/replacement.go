@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/internal/tool"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/util/tool"
 )
 
 // findReplacements links each step that retires something to the steps that may bring its successor, so that the old thing stays if

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"time"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/journal"
-	"gyrum.ai/internal/origin"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/record/origin"
 )
 
 // report returns the drift report of a plan.

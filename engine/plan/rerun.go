@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/drift"
 )
 
 // checkRerun returns an error unless all of Rerun are among the selected resources, and can be run again.

@@ -4,8 +4,8 @@ import (
 	"path"
 	"slices"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/history/undorole"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/history/undorole"
 )
 
 // settleRetired takes the errors from live state that cannot be observed because its server has been retired on purpose.

@@ -3,7 +3,7 @@ package plan
 import (
 	"testing"
 
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/drift"
 )
 
 func TestAUserGoesAfterTheUnitsThatStop(t *testing.T) {

@@ -3,10 +3,10 @@ package plan
 import (
 	"slices"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/effect/gates"
-	"gyrum.ai/engine/internal/history/baseline"
-	"gyrum.ai/internal/leftover"
+	"gyrum.ai/engine/baseline"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/effect/gates"
+	"gyrum.ai/internal/record/leftover"
 )
 
 // markRevocations lets the removals of keys and sudo rules depend on nothing. The pruned ones come

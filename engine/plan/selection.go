@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/drift"
 )
 
 // SelectionError is the error for a selection with a term that names nothing on the host.

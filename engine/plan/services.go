@@ -3,7 +3,7 @@ package plan
 import (
 	"slices"
 
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/drift"
 )
 
 // needService is the kind of need for a running server. Its name is what the names of the server's units begin with.

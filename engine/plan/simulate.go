@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/systemdpath"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/format/systemdpath"
 )
 
 // simulate plays the plan's actions, in their order, on a model of what was observed. It notes where the end would not be what is

@@ -3,9 +3,9 @@ package plan
 import (
 	"strings"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/engine/internal/history/undorole"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/history/undorole"
+	"gyrum.ai/internal/util/canonical"
 )
 
 // ReasonDirectoryKept is the code of the note that a removal spares a directory with other files.

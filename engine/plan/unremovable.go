@@ -3,9 +3,9 @@ package plan
 import (
 	"slices"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/internal/subpath"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/util/canonical"
+	"gyrum.ai/internal/util/subpath"
 )
 
 // blockUnremovable blocks the steps whose forced removal the host would refuse, unless an earlier

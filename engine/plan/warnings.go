@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/internal/problem"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/record/problem"
 )
 
 // warningLead begins a warning in the note of a plugin's decision. The warning ends where the next one begins.

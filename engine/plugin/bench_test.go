@@ -6,8 +6,8 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/util/canonical"
 )
 
 func benchResources(n int) ([]drift.Resource, *fakeHost) {

@@ -15,8 +15,8 @@ import (
 	"github.com/tetratelabs/wazero"
 	"github.com/tetratelabs/wazero/experimental"
 
-	"gyrum.ai/engine/host/own"
-	"gyrum.ai/engine/internal/cachedir"
+	"gyrum.ai/internal/system/cachedir"
+	"gyrum.ai/internal/system/own"
 )
 
 // CacheConfig sets where compiled modules and traces are stored.

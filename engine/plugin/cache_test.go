@@ -14,7 +14,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"gyrum.ai/engine/internal/tinywasm"
+	"gyrum.ai/internal/util/tinywasm"
 )
 
 // cacheTry opens a store with the tiny module and the cache folder dir, uses the module, and returns the log. The

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"syscall"
 
-	"gyrum.ai/engine/host/own"
+	"gyrum.ai/internal/system/own"
 )
 
 // prepareDir creates a cache folder if it is missing, verifies it, and returns its path without symlinks. The folder

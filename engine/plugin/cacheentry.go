@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"gyrum.ai/engine/host/own"
+	"gyrum.ai/internal/system/own"
 )
 
 // sealName is a file beside the compiled code of a module. It lists every file of the entry with its checksum. The

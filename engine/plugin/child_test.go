@@ -18,10 +18,10 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/engine/internal/tinywasm"
-	"gyrum.ai/internal/poll"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/util/canonical"
+	"gyrum.ai/internal/util/poll"
+	"gyrum.ai/internal/util/tinywasm"
 )
 
 // foreignStore returns a store whose modules are not part of the program, so they run in separate processes.

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/engine/drift/canonical"
+	"gyrum.ai/internal/util/canonical"
 )
 
 const earlierManifest = `{"abi":1,"apply":{"symlink_make":{"scope":["path"]}},"decision":"0001-a","observe":{},"type":"x_a","verbs":["write"],"version":1}`

@@ -11,8 +11,8 @@ import (
 	"sync"
 	"time"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
+	"gyrum.ai/internal/drift"
 )
 
 // function is an exported function of an observe module. It returns one result for each resource.

@@ -6,10 +6,10 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/engine/internal/tinywasm"
-	"gyrum.ai/internal/seed"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/util/canonical"
+	"gyrum.ai/internal/util/seed"
+	"gyrum.ai/internal/util/tinywasm"
 )
 
 // FuzzParseOutside passes arbitrary bytes to parseOutside. It must return, and its memory must be limited by the size

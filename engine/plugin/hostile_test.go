@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/drift"
 )
 
 // The ways in which a plugin can fail in a call, and the expected text in its item. The other resources in the same

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
+	"gyrum.ai/internal/drift"
 )
 
 // applyCounting applies a resource whose plugin counts the calls of its instance. It returns the count as JSON.

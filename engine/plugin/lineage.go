@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/internal/compat"
+	"gyrum.ai/internal/util/compat"
 )
 
 // Build identifies the two modules of a built-in type in one build of gyrum.

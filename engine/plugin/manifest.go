@@ -9,11 +9,11 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/internal/program"
-	"gyrum.ai/internal/lazy"
+	"gyrum.ai/internal/backend/program"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/util/canonical"
+	"gyrum.ai/internal/util/lazy"
 )
 
 // Manifest is the exported form of a plugin.cue file. It describes the type and lists the capabilities of each phase.

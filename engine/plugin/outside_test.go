@@ -5,9 +5,9 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/internal/tinywasm"
+	"gyrum.ai/internal/util/canonical"
+	"gyrum.ai/internal/util/tinywasm"
 )
 
 // tiny returns an observe module that always gives the same answer. change may modify the module first.

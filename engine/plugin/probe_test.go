@@ -17,7 +17,7 @@ import (
 	"testing/fstest"
 	"time"
 
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/drift"
 )
 
 const probeManifest = `{"plugin":{"type":"probe","version":1,"abi":1,"verbs":["write","chmod","start"],"decision":"0000-probe",

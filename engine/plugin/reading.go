@@ -10,8 +10,8 @@ import (
 	"sync"
 	"time"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
+	"gyrum.ai/internal/drift"
 )
 
 // Reading observes a host once and computes its drift. It runs the observe modules of a store, and asker answers their

@@ -4,8 +4,8 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/util/canonical"
 )
 
 // These functions build requests as canonical JSON. They join parts that are already canonical.

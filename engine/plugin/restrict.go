@@ -7,9 +7,9 @@ import (
 	"maps"
 	"slices"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/util/canonical"
 )
 
 // Restrictions holds, by type, a manifest with the part of the plugin's capabilities that gyrum.lock grants. Such a plugin runs, but

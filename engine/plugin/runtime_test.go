@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/drift"
 )
 
 func observeOne(t *testing.T, s *Store, h *fakeHost, rs ...drift.Resource) []drift.Observation {

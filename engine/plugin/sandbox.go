@@ -11,8 +11,8 @@ import (
 	"github.com/tetratelabs/wazero"
 	"github.com/tetratelabs/wazero/api"
 
-	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host"
+	"gyrum.ai/internal/util/canonical"
 )
 
 // sandbox is one module of a plugin with its own runtime. The runtime offers only the functions of the interface and

@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"testing"
 
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/drift"
 )
 
 func TestReusedMemoryIsZero(t *testing.T) {

@@ -7,8 +7,8 @@ import (
 	"fmt"
 	"slices"
 
-	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host"
+	"gyrum.ai/internal/util/canonical"
 )
 
 // scope limits the capability calls of one request to the resources in that request. A capability call is allowed if

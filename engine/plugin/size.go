@@ -3,7 +3,7 @@ package plugin
 import (
 	"fmt"
 
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/drift"
 )
 
 // What plugins answer becomes a part of the report and of the journal. So its size is limited, for each resource and for

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"gyrum.ai/engine/drift/canonical"
+	"gyrum.ai/internal/util/canonical"
 )
 
 // Store holds the plugins of a process. It loads each module at its first use.

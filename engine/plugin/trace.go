@@ -8,7 +8,7 @@ import (
 	"slices"
 	"sync"
 
-	"gyrum.ai/engine/drift/canonical"
+	"gyrum.ai/internal/util/canonical"
 )
 
 // A trace stores an answer of a guest, so that the engine can use the answer again without running the guest. This

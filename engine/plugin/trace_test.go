@@ -13,10 +13,10 @@ import (
 
 	"pgregory.net/rapid"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/plugin/tape"
-	"gyrum.ai/internal/seed"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/util/seed"
 )
 
 func init() { seed.Rapid() }

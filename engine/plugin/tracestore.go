@@ -11,8 +11,8 @@ import (
 	"strings"
 	"sync"
 
-	"gyrum.ai/engine/host/own"
-	"gyrum.ai/engine/internal/cachedir"
+	"gyrum.ai/internal/system/cachedir"
+	"gyrum.ai/internal/system/own"
 )
 
 // traceStore stores traces on disk, with one file for each request and one folder for each type. Like the rest of the

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/drift"
 )
 
 const someReleases = "# comment\n1.0 go1 a  file.observe.wasm\n1.0 go1 b  file.apply.wasm\n1.0 go2 c  file.observe.wasm\n1.0 go2 d  file.apply.wasm\n"

@@ -3,8 +3,8 @@ package status
 import (
 	"slices"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/internal/origin"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/record/origin"
 )
 
 // Change is a resource that a check found in another state than an earlier one.

@@ -3,8 +3,8 @@ package status
 import (
 	"slices"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/internal/problem"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/record/problem"
 )
 
 // WithProblemsInCode returns the status as people see it, in which a problem gives the last check

@@ -13,13 +13,13 @@ import (
 	"slices"
 	"time"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/engine/host/files"
-	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/journal"
-	"gyrum.ai/internal/leftover"
-	"gyrum.ai/internal/state"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/record/leftover"
+	"gyrum.ai/internal/record/state"
+	"gyrum.ai/internal/system/files"
+	"gyrum.ai/internal/system/fsys"
+	"gyrum.ai/internal/util/canonical"
 )
 
 const (

@@ -6,12 +6,12 @@ import (
 	"maps"
 	"slices"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
+	"gyrum.ai/engine/baseline"
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/internal/history/baseline"
 	"gyrum.ai/engine/journal"
-	"gyrum.ai/internal/leftover"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/record/leftover"
+	"gyrum.ai/internal/util/canonical"
 )
 
 // Remains is a key, an account, a membership, a grant, a unit, or a file or line with keys or sudo rules that the catalog no longer

@@ -3,10 +3,10 @@ package undo
 import (
 	"slices"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/backend/livekind"
-	"gyrum.ai/engine/internal/history/baseline"
-	"gyrum.ai/engine/internal/history/kinds"
+	"gyrum.ai/engine/baseline"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/history/kinds"
+	"gyrum.ai/internal/record/livekind"
 )
 
 // endedOn is the day on which a dropped account expires. Unlike a locked password, an expiry also refuses SSH keys.

@@ -5,14 +5,14 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/effect/gates"
-	"gyrum.ai/engine/internal/effect/sshdconfig"
-	"gyrum.ai/engine/internal/format/authorizedkeys"
-	"gyrum.ai/engine/internal/history/kinds"
-	"gyrum.ai/internal/lazy"
-	"gyrum.ai/internal/passwd"
-	"gyrum.ai/internal/sudoers"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/effect/gates"
+	"gyrum.ai/internal/format/authorizedkeys"
+	"gyrum.ai/internal/format/passwd"
+	"gyrum.ai/internal/format/sshdconfig"
+	"gyrum.ai/internal/format/sudoers"
+	"gyrum.ai/internal/history/kinds"
+	"gyrum.ai/internal/util/lazy"
 )
 
 // losses are the resources that go, with their last declarations or with those that remove them.

@@ -4,9 +4,9 @@ import (
 	"maps"
 	"slices"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/history/baseline"
+	"gyrum.ai/engine/baseline"
 	"gyrum.ai/engine/journal"
+	"gyrum.ai/internal/drift"
 )
 
 // droppedAdopted returns the adopted resources that the catalog no longer declares and that may still exist, by id. isPresent

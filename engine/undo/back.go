@@ -4,9 +4,9 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/journal"
-	"gyrum.ai/internal/runstate"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/record/runstate"
 )
 
 // IsReturn reports whether a run has only put back what a failed apply had pruned. It counts as a part of that apply.

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"io"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/internal/certfile"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/format/certfile"
 )
 
 // keptKey is a private key that stays, because its old content was not kept.

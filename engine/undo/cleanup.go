@@ -4,9 +4,9 @@ import (
 	"encoding/json"
 	"slices"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/history/baseline"
+	"gyrum.ai/engine/baseline"
 	"gyrum.ai/engine/journal"
+	"gyrum.ai/internal/drift"
 )
 
 // Cleanup says what a cleanup removes and what it leaves.

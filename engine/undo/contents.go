@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/history/reversal"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/history/reversal"
 )
 
 // Copies writes a content that a run replaced to w, by its digest. For a content that not every

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/internal/system/fsys"
 )
 
 // hasGainedData reports whether the thing has changed since its run, and is one whose content gyrum

@@ -3,8 +3,8 @@ package undo
 import (
 	"fmt"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/backend/livekind"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/record/livekind"
 )
 
 // made returns the name of the live state of a kind that the thing's resource makes, or "".

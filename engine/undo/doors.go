@@ -7,13 +7,13 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/host/account"
-	"gyrum.ai/engine/internal/effect/access"
-	"gyrum.ai/engine/internal/effect/sshdconfig"
-	"gyrum.ai/engine/internal/format/authorizedkeys"
-	"gyrum.ai/internal/lazy"
-	"gyrum.ai/internal/passwd"
-	"gyrum.ai/internal/subpath"
-	"gyrum.ai/internal/sudoers"
+	"gyrum.ai/internal/effect/access"
+	"gyrum.ai/internal/format/authorizedkeys"
+	"gyrum.ai/internal/format/passwd"
+	"gyrum.ai/internal/format/sshdconfig"
+	"gyrum.ai/internal/format/sudoers"
+	"gyrum.ai/internal/util/lazy"
+	"gyrum.ai/internal/util/subpath"
 )
 
 // doors rules out ways to log in by SSH and to become root. Its methods report true for whatever

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/internal/history/kinds"
+	"gyrum.ai/internal/history/kinds"
 )
 
 func (t *thing) isDownload() bool { return t.kind() == kinds.Download }

@@ -11,12 +11,12 @@ import (
 	"strings"
 	"sync"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
+	"gyrum.ai/engine/baseline"
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/internal/history/baseline"
 	"gyrum.ai/engine/journal"
-	"gyrum.ai/internal/state"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/record/state"
+	"gyrum.ai/internal/util/canonical"
 )
 
 // Applied finds what applies have left on a host. It caches an index of the journal, so that a check usually reads no run.

@@ -12,17 +12,17 @@ import (
 	"sync"
 	"time"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/host/files"
-	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/internal/backend/livestate"
-	"gyrum.ai/engine/internal/initroot"
-	"gyrum.ai/engine/internal/pkgdb"
-	"gyrum.ai/internal/passwd"
-	"gyrum.ai/internal/systemctl"
-	"gyrum.ai/internal/tool"
-	"gyrum.ai/internal/unitfile"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/format/passwd"
+	"gyrum.ai/internal/format/systemctl"
+	"gyrum.ai/internal/format/unitfile"
+	"gyrum.ai/internal/system/files"
+	"gyrum.ai/internal/system/fsys"
+	"gyrum.ai/internal/system/initroot"
+	"gyrum.ai/internal/system/livestate"
+	"gyrum.ai/internal/system/pkgdb"
+	"gyrum.ai/internal/util/tool"
 )
 
 // This file has all that the package reads from a machine. Only the timer in pending.go goes its own way.

@@ -6,10 +6,10 @@ import (
 	"path/filepath"
 	"slices"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/journal"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/system/fsys"
+	"gyrum.ai/internal/util/canonical"
 )
 
 // WriteHandler writes a catalog into an empty directory that runs one of a run's commands again, as part of its undo. It counts only

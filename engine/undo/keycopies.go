@@ -6,12 +6,12 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/format/authorizedkeys"
-	"gyrum.ai/engine/internal/history/baseline"
-	"gyrum.ai/internal/lazy"
-	"gyrum.ai/internal/leftover"
-	"gyrum.ai/internal/passwd"
+	"gyrum.ai/engine/baseline"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/format/authorizedkeys"
+	"gyrum.ai/internal/format/passwd"
+	"gyrum.ai/internal/record/leftover"
+	"gyrum.ai/internal/util/lazy"
 )
 
 // revokedKeys returns the declarations of the SSH keys that the catalog has dropped, has deleted

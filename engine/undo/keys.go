@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/internal/history/kinds"
+	"gyrum.ai/internal/history/kinds"
 )
 
 // isThere reports whether a part of something else can still be there. The files of users are asked about their keys, because an undo brings

@@ -4,11 +4,11 @@ import (
 	"path"
 	"slices"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/internal/history/pathkind"
 	"gyrum.ai/engine/journal"
-	"gyrum.ai/internal/subpath"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/history/pathkind"
+	"gyrum.ai/internal/system/fsys"
+	"gyrum.ai/internal/util/subpath"
 )
 
 // A path can change its kind within one run. The old and the new object are then two things.

@@ -3,11 +3,11 @@ package undo
 import (
 	"slices"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/format/authorizedkeys"
-	"gyrum.ai/engine/internal/history/baseline"
-	"gyrum.ai/internal/leftover"
-	"gyrum.ai/internal/passwd"
+	"gyrum.ai/engine/baseline"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/format/authorizedkeys"
+	"gyrum.ai/internal/format/passwd"
+	"gyrum.ai/internal/record/leftover"
 )
 
 // MarkLastLogins sets IsLastLogin in those of some remains that the last administrator may need. It

@@ -3,8 +3,8 @@ package undo
 import (
 	"slices"
 
-	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/engine/internal/backend/locale"
+	"gyrum.ai/internal/backend/locale"
+	"gyrum.ai/internal/util/canonical"
 )
 
 func (t *thing) isLocale() bool {

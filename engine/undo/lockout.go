@@ -5,12 +5,12 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/effect/sshdconfig"
-	"gyrum.ai/engine/internal/format/authorizedkeys"
-	"gyrum.ai/engine/internal/history/baseline"
-	"gyrum.ai/internal/passwd"
-	"gyrum.ai/internal/subpath"
+	"gyrum.ai/engine/baseline"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/format/authorizedkeys"
+	"gyrum.ai/internal/format/passwd"
+	"gyrum.ai/internal/format/sshdconfig"
+	"gyrum.ai/internal/util/subpath"
 )
 
 // Administrators judges by a machine's files whether somebody can log in by SSH and become root.

@@ -7,13 +7,13 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/baseline"
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/internal/effect/gates"
-	"gyrum.ai/engine/internal/effect/sshdconfig"
-	"gyrum.ai/engine/internal/history/baseline"
 	"gyrum.ai/engine/journal"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/effect/gates"
+	"gyrum.ai/internal/format/sshdconfig"
+	"gyrum.ai/internal/system/fsys"
 )
 
 // This file has what sets the undo of a lock-out by a local apply apart from other undos.

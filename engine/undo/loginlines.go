@@ -7,10 +7,10 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/format/authorizedkeys"
-	"gyrum.ai/engine/internal/history/baseline"
-	"gyrum.ai/internal/sudoers"
+	"gyrum.ai/engine/baseline"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/format/authorizedkeys"
+	"gyrum.ai/internal/format/sudoers"
 )
 
 // undeclaredLines returns the SSH keys and sudo rules that a dropped file, block or line has left, and that no resource declares. Those of

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"testing"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/format/authorizedkeys"
-	"gyrum.ai/engine/internal/history/baseline"
+	"gyrum.ai/engine/baseline"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/format/authorizedkeys"
 )
 
 func TestDroppedFilesAndLinesThatStillAdmitSomebody(t *testing.T) {

@@ -9,10 +9,10 @@ import (
 	"sync"
 	"time"
 
-	"gyrum.ai/engine/internal/effect/sshdconfig"
-	"gyrum.ai/engine/internal/format/authorizedkeys"
-	"gyrum.ai/internal/passwd"
-	"gyrum.ai/internal/sudoers"
+	"gyrum.ai/internal/format/authorizedkeys"
+	"gyrum.ai/internal/format/passwd"
+	"gyrum.ai/internal/format/sshdconfig"
+	"gyrum.ai/internal/format/sudoers"
 )
 
 // logins is what is known about who can log in to a machine, and who can become root there.

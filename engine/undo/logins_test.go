@@ -9,11 +9,11 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/engine/baseline"
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/internal/history/baseline"
-	"gyrum.ai/internal/sudoers"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/format/sudoers"
+	"gyrum.ai/internal/system/fsys"
 )
 
 func keyLine(name string) string { return "ssh-ed25519 " + strings.Repeat(name[:1], 68) + " " + name }

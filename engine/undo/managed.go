@@ -6,12 +6,12 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
+	"gyrum.ai/engine/baseline"
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/host/machine"
-	"gyrum.ai/engine/internal/history/baseline"
 	"gyrum.ai/engine/journal"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/system/machine"
+	"gyrum.ai/internal/util/canonical"
 )
 
 // key returns what a cleanup knows the thing by. A key or a line that took the place of another one is another thing, even if the

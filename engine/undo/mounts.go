@@ -6,10 +6,10 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/engine/internal/backend/livekind"
-	"gyrum.ai/internal/subpath"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/record/livekind"
+	"gyrum.ai/internal/util/canonical"
+	"gyrum.ai/internal/util/subpath"
 )
 
 func (t *thing) mountPoint() string { return t.made(livekind.Mount) }

@@ -5,10 +5,10 @@ import (
 	"maps"
 	"slices"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/journal"
-	"gyrum.ai/internal/verdict"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/record/verdict"
 )
 
 // outagesOf returns the units that a run has brought down. Containers come back with their projects.

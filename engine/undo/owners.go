@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/internal/passwd"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/format/passwd"
 )
 
 // ownerNames replaces the numeric IDs of the journal with names, for those who read the plan.

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/internal/pkgdb"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/system/pkgdb"
 )
 
 // packaged is what Debian packages have to do with some things.

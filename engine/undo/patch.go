@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"slices"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/internal/pkgdb"
 	"gyrum.ai/engine/journal"
-	"gyrum.ai/internal/advice"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/system/pkgdb"
+	"gyrum.ai/internal/util/advice"
+	"gyrum.ai/internal/util/canonical"
 )
 
 // splitPatch returns the things to revert, and the services that a patch restarted. A patch changes the catalog's resources only to

@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"testing"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/internal/pkgdb"
 	"gyrum.ai/engine/journal"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/system/pkgdb"
 )
 
 func TestUndoingAPatchKeepsTheRunningKernel(t *testing.T) {

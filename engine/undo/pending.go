@@ -10,13 +10,13 @@ import (
 	"strings"
 	"time"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/files"
-	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/internal/initroot"
-	"gyrum.ai/engine/internal/manifest/reserved"
-	"gyrum.ai/internal/state"
-	"gyrum.ai/internal/tool"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/record/state"
+	"gyrum.ai/internal/system/files"
+	"gyrum.ai/internal/system/fsys"
+	"gyrum.ai/internal/system/initroot"
+	"gyrum.ai/internal/system/reserved"
+	"gyrum.ai/internal/util/tool"
 )
 
 // Pending is an apply that systemd undoes unless somebody confirms it in time.

@@ -8,15 +8,15 @@ import (
 	"strings"
 	"sync"
 
+	"gyrum.ai/engine/baseline"
 	"gyrum.ai/engine/catalog"
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/internal/effect/gates"
-	"gyrum.ai/engine/internal/history/baseline"
-	"gyrum.ai/engine/internal/history/kinds"
-	"gyrum.ai/internal/lazy"
-	"gyrum.ai/internal/subpath"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/effect/gates"
+	"gyrum.ai/internal/history/kinds"
+	"gyrum.ai/internal/util/canonical"
+	"gyrum.ai/internal/util/lazy"
+	"gyrum.ai/internal/util/subpath"
 )
 
 // Pruning is what an apply needs to know in order to prune.

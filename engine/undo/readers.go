@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/internal/services"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/system/services"
 )
 
 // readAgain lets a unit restart or reload with the restored files and package versions: of the inputs that the unit listed, it keeps those that the catalog restores.

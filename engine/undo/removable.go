@@ -9,13 +9,13 @@ import (
 	"strconv"
 	"strings"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/internal/backend/livekind"
-	"gyrum.ai/engine/internal/history/kinds"
-	"gyrum.ai/engine/internal/manifest/implied"
-	"gyrum.ai/engine/internal/pkgdb"
-	"gyrum.ai/engine/internal/systemdpath"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/format/systemdpath"
+	"gyrum.ai/internal/history/kinds"
+	"gyrum.ai/internal/manifest/implied"
+	"gyrum.ai/internal/record/livekind"
+	"gyrum.ai/internal/system/fsys"
+	"gyrum.ai/internal/system/pkgdb"
 )
 
 // removable returns the things that can go, and adds the others to the result.

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"testing"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/journal"
+	"gyrum.ai/internal/drift"
 )
 
 // The resource declares the weight 50, and has 1 just before its action.

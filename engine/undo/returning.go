@@ -9,13 +9,13 @@ import (
 	"strings"
 	"sync"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/backend/livestate"
-	"gyrum.ai/engine/internal/format/authorizedkeys"
-	"gyrum.ai/engine/internal/history/baseline"
-	"gyrum.ai/engine/internal/history/kinds"
-	"gyrum.ai/engine/internal/history/undorole"
+	"gyrum.ai/engine/baseline"
 	"gyrum.ai/engine/journal"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/format/authorizedkeys"
+	"gyrum.ai/internal/history/kinds"
+	"gyrum.ai/internal/history/undorole"
+	"gyrum.ai/internal/system/livestate"
 )
 
 // recordPair has the records of a resource before and after a run. after is nil unless the run has brought it in sync.

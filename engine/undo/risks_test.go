@@ -4,8 +4,8 @@ import (
 	"encoding/json"
 	"testing"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/util/canonical"
 )
 
 func TestWhichChangesMayRevokeAccess(t *testing.T) {

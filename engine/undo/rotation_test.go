@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/drift"
 )
 
 func writingItem(id, declared, observed string) drift.Item {

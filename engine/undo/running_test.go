@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/internal/tool/tooltest"
+	"gyrum.ai/internal/system/fsys"
+	"gyrum.ai/internal/util/tool/tooltest"
 )
 
 func TestAnUndoSaysIfItIsUnknownWhetherAUnitRuns(t *testing.T) {

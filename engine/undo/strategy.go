@@ -10,15 +10,15 @@ import (
 	"slices"
 	"strings"
 
+	"gyrum.ai/engine/baseline"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/catalog/owntype"
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/internal/history/baseline"
-	"gyrum.ai/engine/internal/history/reversal"
-	"gyrum.ai/engine/internal/history/undorole"
 	"gyrum.ai/engine/journal"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/history/reversal"
+	"gyrum.ai/internal/history/undorole"
+	"gyrum.ai/internal/util/canonical"
 )
 
 var errUnknownChange = errors.New("gyrum does not know what it changes")

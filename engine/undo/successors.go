@@ -10,11 +10,11 @@ import (
 	"strings"
 	"sync"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/backend/livekind"
-	"gyrum.ai/engine/internal/history/kinds"
-	"gyrum.ai/engine/internal/postgres"
-	"gyrum.ai/internal/unitfile"
+	"gyrum.ai/internal/backend/postgres"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/format/unitfile"
+	"gyrum.ai/internal/history/kinds"
+	"gyrum.ai/internal/record/livekind"
 )
 
 // successors finds the declared resources that have taken a dropped thing over under another id, so that its removal would undo their work.

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/internal/services"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/system/services"
+	"gyrum.ai/internal/util/canonical"
 )
 
 // An undo runs no commands again, because it does not know what they change. The exception is a command that only compiles a lookup

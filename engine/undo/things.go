@@ -4,13 +4,13 @@ import (
 	"path"
 	"time"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/host/files"
-	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/internal/history/kinds"
 	"gyrum.ai/engine/journal"
-	"gyrum.ai/internal/unconfirmed"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/history/kinds"
+	"gyrum.ai/internal/record/unconfirmed"
+	"gyrum.ai/internal/system/files"
+	"gyrum.ai/internal/system/fsys"
 )
 
 // thing is something on the host that the run changed.

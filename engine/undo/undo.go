@@ -19,13 +19,13 @@ import (
 	"gopkg.in/yaml.v3"
 
 	"gyrum.ai/engine/catalog"
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/internal/history/undorole"
-	"gyrum.ai/engine/internal/pkgdb"
 	"gyrum.ai/engine/journal"
-	"gyrum.ai/internal/advice"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/history/undorole"
+	"gyrum.ai/internal/system/fsys"
+	"gyrum.ai/internal/system/pkgdb"
+	"gyrum.ai/internal/util/advice"
 )
 
 // roles are the roles that the catalog declares, in the order of execution. Units stop before their files and packages go. Each kind

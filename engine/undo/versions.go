@@ -7,12 +7,12 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/internal/systemdpath"
-	"gyrum.ai/internal/lazy"
-	"gyrum.ai/internal/subpath"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/format/systemdpath"
+	"gyrum.ai/internal/util/canonical"
+	"gyrum.ai/internal/util/lazy"
+	"gyrum.ai/internal/util/subpath"
 )
 
 // isDelivered reports whether the run has fetched a download, or another commit of a checkout.

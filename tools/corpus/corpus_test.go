@@ -19,7 +19,7 @@ import (
 	cueerrors "cuelang.org/go/cue/errors"
 	"github.com/rogpeppe/go-internal/txtar"
 
-	"gyrum.ai/bundle/cuerole"
+	"gyrum.ai/app/evaluator/cuerole"
 	"gyrum.ai/engine/catalog"
 )
 

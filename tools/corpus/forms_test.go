@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"gyrum.ai/bundle/cuerole"
+	"gyrum.ai/app/evaluator/cuerole"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/catalog/lint"
 )

@@ -18,7 +18,7 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/catalog"
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/drift"
 	"gyrum.ai/tools/internal/plugincue"
 )
 

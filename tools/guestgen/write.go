@@ -18,7 +18,7 @@ func (s *source) files() (map[string][]byte, error) {
 		"engine/host/table_gen.go": "package host\n\nvar tables = [][]Capability{" + strings.Join(s.groups, ", ") + "}\n",
 	}
 	slices.SortFunc(s.rows, func(a, b row) int { return cmp.Compare(a.name, b.name) })
-	privileges := "package engine\n\nimport \"gyrum.ai/engine/host/confine\"\n\nvar privileges = map[string]confine.Extra{\n"
+	privileges := "package engine\n\nimport \"gyrum.ai/internal/system/confine\"\n\nvar privileges = map[string]confine.Extra{\n"
 	for _, r := range s.rows {
 		if r.privilege != "" {
 			privileges += fmt.Sprintf("%q: %s,\n", r.name, r.privilege)

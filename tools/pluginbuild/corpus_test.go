@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/plugin"
+	"gyrum.ai/internal/drift"
 
 	"gyrum.ai/plugins/corpus"
 	"gyrum.ai/plugins/guest"

@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/plugin"
+	"gyrum.ai/internal/drift"
 	"gyrum.ai/plugins"
 	"gyrum.ai/plugins/corpus"
 )

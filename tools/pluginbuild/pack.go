@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"gyrum.ai/engine/drift/canonical"
+	"gyrum.ai/internal/util/canonical"
 )
 
 // packedKey is the entry of the build's record that identifies the packed modules.

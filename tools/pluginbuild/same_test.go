@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/internal/seed"
+	"gyrum.ai/internal/util/seed"
 	"gyrum.ai/plugins/corpus"
 	"gyrum.ai/plugins/guest"
 )

@@ -14,8 +14,8 @@ import (
 
 	"github.com/santhosh-tekuri/jsonschema/v6"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/internal/verdict"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/record/verdict"
 )
 
 // The digests are those of 0.4.0. They are repeated here so that writing schemas/SHA256SUMS again cannot hide a change.
@@ -86,17 +86,17 @@ func reportAbout(t *testing.T, resourceType string) *drift.Report {
 		Catalog: drift.Catalog{Digest: "sha256:" + strings.Repeat("0", 64)},
 		Plugins: []drift.Plugin{},
 	}
-	for _, verb := range constantsOf(t, "engine/drift", "Verb") {
+	for _, verb := range constantsOf(t, "internal/drift", "Verb") {
 		other := item
 		other.Action.Verb = drift.Verb(verb)
 		report.Items = append(report.Items, other)
 	}
-	for _, severity := range constantsOf(t, "engine/drift", "Severity") {
+	for _, severity := range constantsOf(t, "internal/drift", "Severity") {
 		other := item
 		other.Severity = drift.Severity(severity)
 		report.Items = append(report.Items, other)
 	}
-	for _, status := range constantsOf(t, "engine/drift", "Status") {
+	for _, status := range constantsOf(t, "internal/drift", "Status") {
 		other := item
 		other.Result = &drift.Result{Status: drift.Status(status)}
 		report.Items = append(report.Items, other)
@@ -148,7 +148,7 @@ func TestAReportIsValidUnderItsSchemaAndNoEarlierOne(t *testing.T) {
 
 func TestEveryVerdictIsValidInAReport(t *testing.T) {
 	report := reportAbout(t, "user") // version 1 does not describe verdicts
-	for _, result := range constantsOf(t, "internal/verdict", "Result") {
+	for _, result := range constantsOf(t, "internal/record/verdict", "Result") {
 		report.Verdict = &drift.Verdict{}
 		report.Verdict.Result = verdict.Result(result)
 		report.Verdict.Findings = []verdict.Finding{{Kind: verdict.Failed, Text: "app.service has failed"}}

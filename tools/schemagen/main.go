@@ -7,7 +7,7 @@
 package main
 
 import (
-	"gyrum.ai/bundle/definitions"
+	"gyrum.ai/app/evaluator/definitions"
 	"gyrum.ai/tools/internal/generated"
 )
 

@@ -15,7 +15,7 @@ import (
 	"github.com/santhosh-tekuri/jsonschema/v6"
 	"gopkg.in/yaml.v3"
 
-	"gyrum.ai/bundle/definitions"
+	"gyrum.ai/app/evaluator/definitions"
 	"gyrum.ai/cue"
 	"gyrum.ai/tools/internal/generated"
 )

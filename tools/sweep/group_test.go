@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/hosttest"
-	"gyrum.ai/internal/seed"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/util/seed"
 )
 
 // TestALargeGroupCutAnywhereIsHealedByTheNext cuts an apply whose files are synced together: while they are written beside their

@@ -11,11 +11,11 @@ import (
 
 	"gyrum.ai/engine/apply"
 	"gyrum.ai/engine/catalog"
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/host/hosttest"
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/engine/plugin"
+	"gyrum.ai/internal/drift"
 	"gyrum.ai/plugins"
 	"gyrum.ai/tools/internal/plugincache"
 	"gyrum.ai/tools/tests/needles"

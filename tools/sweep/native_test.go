@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"io/fs"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/plugin"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/util/canonical"
 
 	"gyrum.ai/plugins"
 	"gyrum.ai/plugins/command"

@@ -13,12 +13,12 @@ import (
 
 	"gyrum.ai/engine/apply"
 	"gyrum.ai/engine/catalog"
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/host/hosttest"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/plan"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/system/fsys"
 )
 
 // The roles use every verb: install, upgrade, remove, write, chmod, chown, start, stop, enable, disable and run.

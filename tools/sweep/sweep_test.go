@@ -17,12 +17,12 @@ import (
 	"testing/cryptotest"
 
 	"gyrum.ai/engine/apply"
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/host/hosttest"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/plan"
-	"gyrum.ai/internal/seed"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/util/seed"
 )
 
 var only = flag.Int("cut", -1, "cut at this point only")

@@ -3,9 +3,9 @@ package sweep
 import (
 	"testing"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/hosttest"
 	"gyrum.ai/engine/plan"
+	"gyrum.ai/internal/drift"
 )
 
 const service = `  - {type: file, path: /etc/systemd/system/web.service, content: "[Service]\nExecStart=/usr/bin/web\nEnvironmentFile=/etc/web.env\n[Install]\nWantedBy=multi-user.target\n"}

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"gyrum.ai/internal/seed"
+	"gyrum.ai/internal/util/seed"
 )
 
 // repositoryBudget returns the committed figures with the jobs of this repository.

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"gyrum.ai/internal/seed"
+	"gyrum.ai/internal/util/seed"
 )
 
 func namesOf(jobs []*job) string {
@@ -248,7 +248,7 @@ func TestChangedDataStandsForTheTestsThatNameIt(t *testing.T) {
 
 func TestOnlyPackagesThatStartNoProgramUseTheTestCache(t *testing.T) {
 	jobs := jobsOfTier(t, repositoryPackages(t), "ci", seed.Default)
-	for name, want := range map[string]bool{"internal/mounttab": false, "engine/internal/backend/checkout": true, "cmd/gyrum": true} {
+	for name, want := range map[string]bool{"internal/format/mounttab": false, "internal/backend/checkout": true, "cmd/gyrum": true} {
 		i := slices.IndexFunc(jobs, func(j *job) bool { return j.name == name })
 		if i < 0 || slices.Contains(jobs[i].command.args, "-count=1") != want {
 			t.Errorf("%s must bypass the cache: %t", name, want)

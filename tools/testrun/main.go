@@ -22,7 +22,7 @@ import (
 	"syscall"
 	"time"
 
-	"gyrum.ai/internal/seed"
+	"gyrum.ai/internal/util/seed"
 )
 
 type options struct {

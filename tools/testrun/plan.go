@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"gyrum.ai/internal/seed"
+	"gyrum.ai/internal/util/seed"
 )
 
 // plan turns groups into jobs.

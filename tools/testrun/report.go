@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"gyrum.ai/internal/seed"
+	"gyrum.ai/internal/util/seed"
 )
 
 // report prints the results of jobs, and decides whether a run has passed.

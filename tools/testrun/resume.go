@@ -12,7 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/internal/seed"
+	"gyrum.ai/internal/util/seed"
 )
 
 // resumeEnv set to 0 makes a run repeat the jobs that have passed before.

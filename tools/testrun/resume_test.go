@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/internal/seed"
+	"gyrum.ai/internal/util/seed"
 )
 
 // tracingTest is a test that appends the name of its package to the file $TRACE, and then does what $CASE says about that package.

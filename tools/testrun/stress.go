@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"gyrum.ai/internal/seed"
+	"gyrum.ai/internal/util/seed"
 )
 
 // repeated returns the jobs with count copies of each, except for preparations. Each copy has the next seed after first.

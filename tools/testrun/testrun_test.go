@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"gyrum.ai/internal/seed"
+	"gyrum.ai/internal/util/seed"
 )
 
 func TestTheQueueStartsTheLongestChainFirst(t *testing.T) {

@@ -102,7 +102,7 @@ func TestOnlyMakeTestLeavesOutTheHub(t *testing.T) {
 			arguments = append(arguments, j.command.args...)
 		}
 
-		for _, pattern := range []string{"./cmd/gyrum-hub/...", "./cmd/gyrum-hub/internal/broker", "./fleet/approval"} {
+		for _, pattern := range []string{"./cmd/gyrum-hub/...", "./app/hub/broker", "./app/protocol/approval"} {
 			got := slices.Contains(arguments, pattern)
 			if got != want {
 				t.Errorf("the tier %s has %s: %t, want %t", tier, pattern, got, want)

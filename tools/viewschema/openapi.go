@@ -13,7 +13,7 @@ import (
 
 	"github.com/invopop/jsonschema"
 
-	"gyrum.ai/fleet/signature"
+	"gyrum.ai/app/protocol/signature"
 )
 
 type object = map[string]any

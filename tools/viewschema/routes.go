@@ -1,13 +1,13 @@
 package main
 
 import (
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/fleet/approval"
-	"gyrum.ai/fleet/invite"
-	"gyrum.ai/fleet/member"
-	"gyrum.ai/fleet/message"
-	"gyrum.ai/fleet/release"
-	"gyrum.ai/fleet/view"
+	"gyrum.ai/app/fleet/member"
+	"gyrum.ai/app/protocol/approval"
+	"gyrum.ai/app/protocol/invite"
+	"gyrum.ai/app/protocol/message"
+	"gyrum.ai/app/protocol/release"
+	"gyrum.ai/app/protocol/view"
+	"gyrum.ai/internal/drift"
 )
 
 // route describes one operation. The hub's TestOpenAPIMatchesTheRoutes compares all of them with what it serves.

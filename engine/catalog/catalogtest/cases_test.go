@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/drift"
 )
 
 func write(t *testing.T, catalog, name, text string) {

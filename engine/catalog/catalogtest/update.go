@@ -8,7 +8,7 @@ import (
 	"os"
 
 	"gyrum.ai/engine/catalog"
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/drift"
 )
 
 // Update writes the items that a check found into the case's file, as its new expectation. The other fields stay as they are.

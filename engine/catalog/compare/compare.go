@@ -18,7 +18,7 @@ import (
 	"time"
 
 	"gyrum.ai/engine/catalog"
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/drift"
 )
 
 // The kinds of a change.

@@ -9,8 +9,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"gyrum.ai/engine/host/own"
-	"gyrum.ai/engine/internal/cachedir"
+	"gyrum.ai/internal/system/cachedir"
+	"gyrum.ai/internal/system/own"
 )
 
 // unused is how long the results of a host are kept after they were last used.

@@ -17,7 +17,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"gyrum.ai/engine/host/own"
+	"gyrum.ai/internal/system/own"
 )
 
 // Limits of gyrum-eval. A role takes a few milliseconds.

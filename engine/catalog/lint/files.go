@@ -12,9 +12,9 @@ import (
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/catalog/internal/inert"
 	"gyrum.ai/engine/catalog/internal/tree"
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/manifest/schema"
-	"gyrum.ai/internal/tool"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/manifest/schema"
+	"gyrum.ai/internal/util/tool"
 )
 
 // errTooLarge is returned for a file that is too large or not regular. Validation reports such a file.

@@ -9,8 +9,8 @@ import (
 
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/catalog/internal/tree"
-	"gyrum.ai/engine/internal/manifest/document"
-	"gyrum.ai/internal/atomicfile"
+	"gyrum.ai/internal/manifest/document"
+	"gyrum.ai/internal/util/atomicfile"
 )
 
 // Fix corrects those findings of Catalog that have only one solution, and changes nothing else. It rewrites the forms that cue vet

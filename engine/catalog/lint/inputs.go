@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/catalog"
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/internal/services"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/system/services"
 )
 
 // common are folders in which the files of many programs lie side by side.

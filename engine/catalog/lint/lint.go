@@ -20,9 +20,9 @@ import (
 	"gyrum.ai/engine/catalog/internal/inert"
 	"gyrum.ai/engine/catalog/internal/manifest"
 	"gyrum.ai/engine/catalog/internal/tree"
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/manifest/document"
-	"gyrum.ai/internal/alerts"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/manifest/document"
+	"gyrum.ai/internal/record/alerts"
 )
 
 // The rules that this package adds to those of the manifest reader.

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"gyrum.ai/engine/catalog"
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/drift"
 )
 
 // rendered checks the resources that YAML roles with values have on the hosts. A line of a role gets one warning for each rule.

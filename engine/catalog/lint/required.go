@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"gyrum.ai/engine/catalog"
-	"gyrum.ai/engine/internal/manifest/document"
-	"gyrum.ai/engine/internal/manifest/schema"
+	"gyrum.ai/internal/manifest/document"
+	"gyrum.ai/internal/manifest/schema"
 )
 
 // requiredRoles returns, for each host record that lacks required roles, the names of these roles.

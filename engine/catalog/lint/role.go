@@ -11,10 +11,10 @@ import (
 
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/catalog/internal/inert"
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/manifest/implied"
-	"gyrum.ai/engine/internal/systemdpath"
-	"gyrum.ai/internal/lazy"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/format/systemdpath"
+	"gyrum.ai/internal/manifest/implied"
+	"gyrum.ai/internal/util/lazy"
 )
 
 // declared is a resource with the fields that the rules need.

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/catalog"
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/drift"
 )
 
 // need is a resource that a unit needs when it starts, and that the unit's role does not declare.

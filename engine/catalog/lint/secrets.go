@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/catalog"
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/internal/tool"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/util/tool"
 )
 
 // literalSecret reports an entry whose key means a secret. R11 does not refuse it, because programs also use such keys for other values.

@@ -12,10 +12,10 @@ import (
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/catalog/evaluate"
 	"gyrum.ai/engine/catalog/internal/tree"
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/git"
-	"gyrum.ai/engine/internal/manifest/document"
-	"gyrum.ai/engine/internal/manifest/schema"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/manifest/document"
+	"gyrum.ai/internal/manifest/schema"
+	"gyrum.ai/internal/system/git"
 )
 
 // ErrRevision means that Options.Since does not lead to a commit to compare with.

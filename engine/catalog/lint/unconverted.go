@@ -4,8 +4,8 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/catalog"
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/internal/lazy"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/util/lazy"
 )
 
 // notConverted matches the comments of adopt --from-ansible, in YAML or CUE. File contents are indented further.

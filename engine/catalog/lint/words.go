@@ -2,14 +2,14 @@ package lint
 
 import (
 	"bytes"
-	"gyrum.ai/internal/lazy"
+	"gyrum.ai/internal/util/lazy"
 	"slices"
 	"unicode/utf8"
 
 	"gopkg.in/yaml.v3"
 
 	"gyrum.ai/engine/catalog"
-	"gyrum.ai/engine/internal/manifest/document"
+	"gyrum.ai/internal/manifest/document"
 )
 
 // disputed matches strings of YAML 1.2 that YAML 1.1 (yaml.org/type) reads as booleans, numbers, dates or special

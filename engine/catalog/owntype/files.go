@@ -5,8 +5,8 @@ import (
 	"path"
 	"slices"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/plugin/lock"
+	"gyrum.ai/internal/drift"
 )
 
 // Files returns all files that a catalog needs to use some of its own types, by their paths. It leaves out names of other types.

@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"gyrum.ai/engine/catalog"
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/plugin"
 	"gyrum.ai/engine/plugin/lock"
+	"gyrum.ai/internal/drift"
 )
 
 // Adopt reads a catalog's own types and registers those that may be used with the catalog. For the others it registers

@@ -13,7 +13,7 @@ import (
 	"embed"
 	"errors"
 	"fmt"
-	"gyrum.ai/internal/lazy"
+	"gyrum.ai/internal/util/lazy"
 	"io/fs"
 	"os"
 	"path"
@@ -22,10 +22,10 @@ import (
 
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/catalog/internal/tree"
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/plugin"
 	"gyrum.ai/engine/plugin/lock"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/util/canonical"
 )
 
 // Folder is the folder of a catalog that holds its own types, one folder for each type.

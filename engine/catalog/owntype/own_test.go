@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/engine/drift/canonical"
+	"gyrum.ai/internal/util/canonical"
 )
 
 // After the modules were checked, changes to their files have no effect: a run loads the bytes that it verified.

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"gyrum.ai/engine/catalog"
-	"gyrum.ai/engine/internal/program"
 	"gyrum.ai/engine/plugin"
+	"gyrum.ai/internal/backend/program"
 )
 
 const reviewedDir = "plugins/x_t"

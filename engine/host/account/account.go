@@ -18,9 +18,9 @@ import (
 	"strings"
 	"sync"
 
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/host/files"
-	"gyrum.ai/internal/passwd"
+	"gyrum.ai/internal/format/passwd"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/system/files"
 )
 
 // Lookup asks other sources for one line of a database ("passwd" or "group"). The key is a name or an id in digits.

@@ -8,11 +8,11 @@ import (
 	"testing"
 
 	"gyrum.ai/engine/host/account"
-	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/internal/system/fsys"
 
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/hosttest"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/system/files"
 )
 
 const passwd = `root:x:0:0:root:/root:/bin/bash

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/internal/tool"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/util/tool"
 )
 
 // getentTimeout limits a lookup, so that a directory service that does not answer cannot block a check.

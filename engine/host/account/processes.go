@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/internal/mounttab"
+	"gyrum.ai/internal/format/mounttab"
+	"gyrum.ai/internal/record/fault"
 )
 
 // Processes reports whether a user has running processes. It compares the real, effective and saved ids

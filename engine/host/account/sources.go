@@ -10,8 +10,8 @@ import (
 	"strconv"
 	"strings"
 
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/internal/lazy"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/util/lazy"
 )
 
 // onDisk lists the NSS modules that need no daemon or server. Several report "unavailable" when they merely have no entries.

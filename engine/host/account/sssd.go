@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/internal/tool"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/util/tool"
 )
 
 const sssdService, sssdRoot = "org.freedesktop.sssd.infopipe", "/org/freedesktop/sssd/infopipe"

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/internal/tool/tooltest"
+	"gyrum.ai/internal/util/tool/tooltest"
 )
 
 func TestSSSDIsOnlineOnlyIfItSaysSo(t *testing.T) {

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/internal/tool"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/util/tool"
 )
 
 // toolTimeout limits a tool. Each one waits up to fifteen seconds for the lock of the account files, and usermod goes

@@ -3,7 +3,7 @@ package dpkg
 import (
 	"cmp"
 	"context"
-	"gyrum.ai/internal/lazy"
+	"gyrum.ai/internal/util/lazy"
 	"io"
 	"os"
 	"path/filepath"
@@ -11,9 +11,9 @@ import (
 	"strings"
 	"time"
 
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/internal/advice"
-	"gyrum.ai/internal/tool"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/util/advice"
+	"gyrum.ai/internal/util/tool"
 )
 
 // Codes of a simulation's reason beyond those of package fault.

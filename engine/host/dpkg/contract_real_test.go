@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"gyrum.ai/engine/host/dpkg"
-	"gyrum.ai/engine/internal/pkgdb"
+	"gyrum.ai/internal/system/pkgdb"
 )
 
 func TestRealContract(t *testing.T) {

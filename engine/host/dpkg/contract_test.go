@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/host/fault"
 	"gyrum.ai/engine/host/hosttest"
+	"gyrum.ai/internal/record/fault"
 )
 
 type backEnd interface {

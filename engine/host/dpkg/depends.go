@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"gyrum.ai/engine/internal/format/deb822"
+	"gyrum.ai/internal/format/deb822"
 )
 
 // derive finds the causes of a transaction in the packages' own fields. apt's solver 3.0 does not print them.

@@ -1,7 +1,7 @@
 package dpkg
 
 import (
-	"gyrum.ai/internal/lazy"
+	"gyrum.ai/internal/util/lazy"
 	"path"
 	"regexp"
 	"strings"

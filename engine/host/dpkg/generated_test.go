@@ -14,9 +14,9 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
-	"gyrum.ai/internal/seed"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/util/seed"
 )
 
 // aptWorld is a temporary directory that apt uses as its root, with generated packages, repositories and preferences.

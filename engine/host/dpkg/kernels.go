@@ -11,9 +11,9 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/internal/pkgdb"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/system/pkgdb"
 )
 
 // runningKernel returns the release of the running kernel. Tests replace it.

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"testing"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
+	"gyrum.ai/internal/drift"
 )
 
 func TestAHalfInstalledKernelReplacesNone(t *testing.T) {

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/internal/pkgdb"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/system/pkgdb"
 )
 
 // Manager answers questions about the packages of this machine, and changes them. It reads the database once and

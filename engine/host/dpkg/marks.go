@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/internal/pkgdb"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/system/pkgdb"
 )
 
 // isAutomatic reports whether apt counts a package as installed for others. Without a readable record none counts as that, and

@@ -1,10 +1,10 @@
 package dpkg
 
 import (
-	"gyrum.ai/internal/lazy"
+	"gyrum.ai/internal/util/lazy"
 	"strings"
 
-	"gyrum.ai/engine/host/fault"
+	"gyrum.ai/internal/record/fault"
 )
 
 // nameGrammar allows what deb-control(5) allows, with or without an architecture after a colon. This excludes

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/internal/pkgdb"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/system/pkgdb"
 )
 
 // policy is what apt-cache policy prints for one package.

@@ -8,10 +8,10 @@ import (
 	"path/filepath"
 	"strings"
 
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/internal/format/deb822"
-	"gyrum.ai/engine/internal/pkgdb"
-	"gyrum.ai/internal/tool"
+	"gyrum.ai/internal/format/deb822"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/system/pkgdb"
+	"gyrum.ai/internal/util/tool"
 )
 
 // adminVariable is dpkg's own variable for the folder of its database. gyrum passes it on.

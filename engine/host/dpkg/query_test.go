@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/engine/host/fault"
+	"gyrum.ai/internal/record/fault"
 )
 
 // fakeDatabase lets dpkg-query use a database made for the test.

@@ -19,7 +19,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/host/fault"
+	"gyrum.ai/internal/record/fault"
 )
 
 func TestRealSimulations(t *testing.T) {

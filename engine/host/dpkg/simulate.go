@@ -8,10 +8,10 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/internal/pkgdb"
-	"gyrum.ai/internal/advice"
-	"gyrum.ai/internal/lazy"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/system/pkgdb"
+	"gyrum.ai/internal/util/advice"
+	"gyrum.ai/internal/util/lazy"
 )
 
 // target is a change that has something to do.

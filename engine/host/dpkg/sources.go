@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/internal/pkgdb"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/system/pkgdb"
 )
 
 // CheckSource returns an error if apt has no package list for a repository in a source file, even after fetching the lists. apt itself

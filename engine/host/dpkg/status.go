@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/internal/format/deb822"
+	"gyrum.ai/internal/format/deb822"
 )
 
 // entry is one package of dpkg's database, for one architecture.

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"gyrum.ai/engine/internal/format/deb822"
+	"gyrum.ai/internal/format/deb822"
 )
 
 // readStatus reads the entries from dpkg's status file itself, whose format deb822(5) describes. That takes a fifth of the time that

@@ -1,12 +1,12 @@
 package dpkg
 
 import (
-	"gyrum.ai/internal/lazy"
+	"gyrum.ai/internal/util/lazy"
 	"slices"
 	"strings"
 
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/internal/pkgdb"
+	"gyrum.ai/internal/system/pkgdb"
 )
 
 // step is one line of a simulation, Inst or Remv.

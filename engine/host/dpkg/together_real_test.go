@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/host/fault"
+	"gyrum.ai/internal/record/fault"
 )
 
 // transactions counts the runs of apt that changed something.

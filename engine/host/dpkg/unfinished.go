@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/internal/pkgdb"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/system/pkgdb"
 )
 
 // Interrupted reports whether a run of dpkg was interrupted and nobody has completed it. dpkg leaves the changes of such a

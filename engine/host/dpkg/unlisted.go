@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/host/fsys"
-	"gyrum.ai/engine/internal/format/deb822"
+	"gyrum.ai/internal/format/deb822"
+	"gyrum.ai/internal/system/fsys"
 )
 
 // Unlisted returns the components of a .sources file that have no package list, although apt may

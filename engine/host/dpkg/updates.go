@@ -10,9 +10,9 @@ import (
 	"strings"
 	"time"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/internal/pkgdb"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/system/pkgdb"
 )
 
 // ListsTime returns when the security lists were last known to be current, or zero if there are no package lists.

@@ -5,8 +5,8 @@ import (
 	"context"
 	"slices"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/host/fault"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/record/fault"
 )
 
 // Upgrade makes the changes of PlanUpgrade and no others, in one transaction: apt downloads all packages before it unpacks the first.

@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	"gyrum.ai/engine/host/fault"
+	"gyrum.ai/internal/record/fault"
 )
 
 // Compare returns -1, 0 or 1 for the order of two versions, as dpkg orders them (deb-version(7)). A tilde sorts

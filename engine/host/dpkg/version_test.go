@@ -7,7 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"gyrum.ai/internal/seed"
+	"gyrum.ai/internal/util/seed"
 )
 
 func init() { seed.Rapid() }

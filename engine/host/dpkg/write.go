@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/host/fault"
+	"gyrum.ai/internal/record/fault"
 )
 
 // changing is one call of Change.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/host/fault"
+	"gyrum.ai/internal/record/fault"
 )
 
 // Accounts models the tools that change accounts. Each change is one effect, which writes /etc/passwd and /etc/group.

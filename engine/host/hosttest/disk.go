@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/internal/system/fsys"
 )
 
 // inode is one file, directory or other object. Its id is never used again.

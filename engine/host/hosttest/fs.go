@@ -11,7 +11,7 @@ import (
 	"syscall"
 	"time"
 
-	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/internal/system/fsys"
 )
 
 // FS is a file system in memory. Every call acts as root. Writes that were not synced are kept apart, and Crash can

@@ -4,8 +4,8 @@ import (
 	"errors"
 	"testing"
 
-	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/host/hosttest"
+	"gyrum.ai/internal/system/fsys"
 )
 
 // write creates or replaces a file in the root directory, with the requested syncs.

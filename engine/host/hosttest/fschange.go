@@ -6,7 +6,7 @@ import (
 	"maps"
 	"syscall"
 
-	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/internal/system/fsys"
 )
 
 // add creates an inode with a new name.

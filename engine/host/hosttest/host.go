@@ -3,14 +3,14 @@ package hosttest
 import (
 	"context"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/host/account"
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/process"
-	"gyrum.ai/engine/host/secret"
 	"gyrum.ai/engine/host/systemd"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/system/files"
+	"gyrum.ai/internal/system/secret"
 )
 
 // StateDir is gyrum's state folder on a model host.

@@ -12,7 +12,7 @@ import (
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/host/hosttest"
 
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/drift"
 )
 
 const (

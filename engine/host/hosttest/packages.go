@@ -13,8 +13,8 @@ import (
 
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/host/dpkg"
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/host/files"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/system/files"
 )
 
 // Package is one version of a package as a repository offers it.

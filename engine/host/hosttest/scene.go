@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/internal/system/fsys"
 )
 
 // Tests use the methods in this file to prepare a host and to check the result. Their changes are durable at once and

@@ -5,7 +5,7 @@ import (
 	"path"
 	"strings"
 
-	"gyrum.ai/engine/host/files"
+	"gyrum.ai/internal/system/files"
 )
 
 // unitFile is the part of a unit's definition that the model understands.

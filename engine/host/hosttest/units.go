@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/host/files"
 	"gyrum.ai/engine/host/systemd"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/system/files"
 )
 
 // Units is a service manager for the unit files of an FS. It implements systemd.Manager and systemd.Control, so that

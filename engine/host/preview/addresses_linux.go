@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"gyrum.ai/engine/host"
-	"gyrum.ai/internal/netlink"
-	"gyrum.ai/internal/tool"
+	"gyrum.ai/internal/system/netlink"
+	"gyrum.ai/internal/util/tool"
 )
 
 // This file copies facts from the machine's network into that of the copy. The two are never connected.

@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"gyrum.ai/engine/host/rootcopy"
+	"gyrum.ai/internal/system/rootcopy"
 )
 
 // scratch is a folder that every machine has.

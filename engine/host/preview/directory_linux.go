@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/host"
-	"gyrum.ai/internal/lazy"
-	"gyrum.ai/internal/passwd"
-	"gyrum.ai/internal/tool"
+	"gyrum.ai/internal/format/passwd"
+	"gyrum.ai/internal/util/lazy"
+	"gyrum.ai/internal/util/tool"
 )
 
 // A copy reaches no directory service, such as LDAP or SSSD. This file copies their accounts into its account files. It does so only

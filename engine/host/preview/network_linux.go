@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"gyrum.ai/internal/services"
+	"gyrum.ai/internal/system/services"
 )
 
 // answerNames makes every name of a machine lead to an address, although the copy reaches no name server. It must be called in the copy,

@@ -17,7 +17,7 @@ import (
 	"net/netip"
 
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/internal/system/fsys"
 )
 
 // order is what Run sends to the process that makes the copy. Further orders have only Commands and Accounts, and use the same copy.

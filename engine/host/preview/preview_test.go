@@ -17,8 +17,8 @@ import (
 	"time"
 
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/host/process"
+	"gyrum.ai/internal/system/fsys"
 )
 
 func TestMain(m *testing.M) {

@@ -17,11 +17,11 @@ import (
 	"golang.org/x/sys/unix"
 
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/host/envfile"
-	"gyrum.ai/engine/host/files"
-	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/host/process"
-	"gyrum.ai/internal/unitfile"
+	"gyrum.ai/internal/format/envfile"
+	"gyrum.ai/internal/format/unitfile"
+	"gyrum.ai/internal/system/files"
+	"gyrum.ai/internal/system/fsys"
 )
 
 // credentials is where a validator finds its unit's credentials in the copy.

@@ -14,8 +14,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/host/fault"
 	"gyrum.ai/engine/host/process"
+	"gyrum.ai/internal/record/fault"
 )
 
 // served is true after the program called Serve. Only then can Start start the program again.

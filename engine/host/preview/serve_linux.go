@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/internal/system/fsys"
 )
 
 // Serve makes the copy and runs the commands if Start started this process for that purpose. In that case it does not

@@ -5,7 +5,7 @@ import (
 	"path"
 	"strings"
 
-	"gyrum.ai/internal/unitfile"
+	"gyrum.ai/internal/format/unitfile"
 )
 
 // service holds the settings of a unit. They are read from the copy, because the running systemd does not know the new unit files yet.

@@ -6,7 +6,7 @@ import (
 	"syscall"
 
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/host/fault"
+	"gyrum.ai/internal/record/fault"
 )
 
 // Commands runs declared commands on this machine.

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"unicode/utf8"
 
-	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host"
+	"gyrum.ai/internal/util/canonical"
 )
 
 // keepBytes is how many bytes are recorded from the beginning of a stream, and as many from its end.

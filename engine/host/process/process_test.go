@@ -13,8 +13,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/host/secret"
-	"gyrum.ai/internal/poll"
+	"gyrum.ai/internal/system/secret"
+	"gyrum.ai/internal/util/poll"
 )
 
 func TestHowACommandEnds(t *testing.T) {

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/internal/tool"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/util/tool"
 )
 
 // Spec describes a program to run.

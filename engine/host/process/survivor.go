@@ -5,7 +5,7 @@ import (
 	"os"
 	"strings"
 
-	"gyrum.ai/engine/drift/canonical"
+	"gyrum.ai/internal/util/canonical"
 )
 
 // A command has a session of its own, so it outlives a gyrum that is killed. While it runs, a file

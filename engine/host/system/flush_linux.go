@@ -7,7 +7,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"gyrum.ai/internal/mounttab"
+	"gyrum.ai/internal/format/mounttab"
 )
 
 // FlushFileSystems writes the cached data of all local file systems to their disks, and that of the file systems which hold the paths.

@@ -11,11 +11,11 @@ import (
 	"syscall"
 	"time"
 
-	"gyrum.ai/engine/host/confine"
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/internal/backend/health"
-	"gyrum.ai/engine/internal/firewall"
-	"gyrum.ai/internal/tool"
+	"gyrum.ai/engine/host/health"
+	"gyrum.ai/internal/backend/firewall"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/system/confine"
+	"gyrum.ai/internal/util/tool"
 )
 
 const (

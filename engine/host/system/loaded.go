@@ -6,7 +6,7 @@ import (
 	"context"
 
 	"gyrum.ai/engine/host/systemd"
-	"gyrum.ai/engine/internal/effect/readers"
+	"gyrum.ai/internal/effect/readers"
 )
 
 // ConfigurationLoaded passes the question on to systemd.

@@ -1,8 +1,8 @@
 package system
 
 import (
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/internal/initroot"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/system/initroot"
 )
 
 type initMounts struct{}

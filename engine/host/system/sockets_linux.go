@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"gyrum.ai/engine/host/fault"
+	"gyrum.ai/internal/record/fault"
 )
 
 // sockets implements host.Sockets.

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"syscall"
 
-	"gyrum.ai/engine/internal/backend/ports"
-	"gyrum.ai/engine/internal/effect/sshdconfig"
+	"gyrum.ai/internal/format/sshdconfig"
+	"gyrum.ai/internal/system/ports"
 )
 
 // maxExamined limits the processes that are examined in each service. A listener is among the first.

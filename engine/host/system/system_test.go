@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/system/fsys"
 )
 
 // Not even a type assertion reaches a writer from the read side.

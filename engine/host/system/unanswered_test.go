@@ -3,7 +3,7 @@ package system
 import (
 	"testing"
 
-	"gyrum.ai/internal/tool/tooltest"
+	"gyrum.ai/internal/util/tool/tooltest"
 )
 
 func TestANameResolvesOnlyIfTheLookupSucceeds(t *testing.T) {

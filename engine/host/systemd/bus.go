@@ -17,8 +17,8 @@ import (
 	sysd "github.com/coreos/go-systemd/v22/dbus"
 	"github.com/godbus/dbus/v5"
 
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/internal/initroot"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/system/initroot"
 )
 
 // Names of systemd's D-Bus interface, org.freedesktop.systemd1(5).

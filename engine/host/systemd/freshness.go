@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/internal/systemdpath"
+	"gyrum.ai/internal/format/systemdpath"
 )
 
 // The states of Freshness.

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/internal/verdict"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/record/verdict"
 )
 
 const (

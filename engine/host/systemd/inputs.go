@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/internal/backend/mount"
-	"gyrum.ai/engine/internal/pkgdb"
-	"gyrum.ai/engine/internal/systemdpath"
+	"gyrum.ai/internal/backend/mount"
+	"gyrum.ai/internal/format/systemdpath"
+	"gyrum.ai/internal/system/pkgdb"
 )
 
 // absent is the digest of an input that does not exist.

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/internal/tool"
-	"gyrum.ai/internal/verdict"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/record/verdict"
+	"gyrum.ai/internal/util/tool"
 )
 
 // longestJob is how long a job may take beyond its unit's own timeouts. systemd enforces those, but they do not count the wait for other

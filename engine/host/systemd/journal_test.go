@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/internal/tool/tooltest"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/util/tool/tooltest"
 )
 
 // withJournal returns a writer that asks journalctl, and a service whose main process is the test.

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/internal/systemdpath"
-	"gyrum.ai/internal/unitfile"
+	"gyrum.ai/internal/format/systemdpath"
+	"gyrum.ai/internal/format/unitfile"
 )
 
 // disableFiles removes the links that enable a unit. systemd would remove all links to its file,

@@ -6,7 +6,7 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
-	"gyrum.ai/engine/host/fault"
+	"gyrum.ai/internal/record/fault"
 )
 
 const busInterface = "org.freedesktop.DBus"

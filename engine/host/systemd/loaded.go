@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"gyrum.ai/engine/host"
-	"gyrum.ai/internal/services"
+	"gyrum.ai/internal/system/services"
 )
 
 // ConfigurationLoaded returns when a unit last began to load its configuration, in nanoseconds since the epoch, or zero if it is not active.

@@ -5,7 +5,7 @@ import (
 	"context"
 	"time"
 
-	"gyrum.ai/internal/verdict"
+	"gyrum.ai/internal/record/verdict"
 )
 
 // watchForLoop watches a running service that may only be between two crashes, until its run has outlasted the failed one before it.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"gyrum.ai/engine/host"
-	"gyrum.ai/internal/tool/tooltest"
+	"gyrum.ai/internal/util/tool/tooltest"
 )
 
 // inPhase returns a service with Restart= in a phase, which is "ActiveState SubState [Job]".

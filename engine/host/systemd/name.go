@@ -3,8 +3,8 @@ package systemd
 import (
 	"strings"
 
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/internal/systemdpath"
+	"gyrum.ai/internal/format/systemdpath"
+	"gyrum.ai/internal/record/fault"
 )
 
 // checkName returns an error if a unit name is invalid.

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"gyrum.ai/internal/verdict"
+	"gyrum.ai/internal/record/verdict"
 )
 
 // restartPoll is the time between two looks at a service that is between two runs.

@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/internal/quadlet"
-	"gyrum.ai/engine/internal/systemdpath"
+	"gyrum.ai/internal/format/quadlet"
+	"gyrum.ai/internal/format/systemdpath"
+	"gyrum.ai/internal/record/fault"
 )
 
 // quadletState returns the enable state of a quadlet's service. The manager only calls it generated; the generator creates the links that

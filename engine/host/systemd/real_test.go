@@ -19,7 +19,7 @@ import (
 	"time"
 
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/host/fault"
+	"gyrum.ai/internal/record/fault"
 )
 
 type memory struct{ raw []byte }

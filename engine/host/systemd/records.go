@@ -11,9 +11,9 @@ import (
 	"slices"
 
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/host/files"
-	"gyrum.ai/internal/state"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/record/state"
+	"gyrum.ai/internal/system/files"
 )
 
 // stored is the format of the file.

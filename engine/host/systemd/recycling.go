@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/internal/effect/unitlog"
-	"gyrum.ai/internal/verdict"
+	"gyrum.ai/internal/effect/unitlog"
+	"gyrum.ai/internal/record/verdict"
 )
 
 // runsAfterExit returns the runs of a service if it has exited since it had the properties was. Otherwise it spares the journal.

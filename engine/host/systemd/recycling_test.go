@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"gyrum.ai/engine/host"
-	"gyrum.ai/internal/tool/tooltest"
-	"gyrum.ai/internal/verdict"
+	"gyrum.ai/internal/record/verdict"
+	"gyrum.ai/internal/util/tool/tooltest"
 )
 
 // tornActivity is a manager whose service exits between the answers about its two states.

@@ -8,7 +8,7 @@ import (
 	"github.com/godbus/dbus/v5"
 
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/host/fault"
+	"gyrum.ai/internal/record/fault"
 )
 
 // A daemon-reexec, which upgrades of systemd and libc run, closes the private connections, drops the calls in flight and loses the signals

@@ -11,9 +11,9 @@ import (
 	"syscall"
 	"time"
 
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/internal/lazy"
-	"gyrum.ai/internal/tool"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/util/lazy"
+	"gyrum.ai/internal/util/tool"
 )
 
 // Most reloads only send a signal, so systemd reports success even if the service then rejects the new configuration.

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"gyrum.ai/internal/tool"
+	"gyrum.ai/internal/util/tool"
 )
 
 // LastReload returns when the last reload of a unit began that systemd completed, in nanoseconds since the epoch. It returns zero if the

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/internal/systemdpath"
-	"gyrum.ai/internal/unitfile"
+	"gyrum.ai/internal/format/systemdpath"
+	"gyrum.ai/internal/format/unitfile"
 )
 
 // links returns where in /etc/systemd/system systemctl enable makes a link for a unit, by the setting that asks for it.

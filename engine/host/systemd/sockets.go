@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/host/fault"
+	"gyrum.ai/internal/record/fault"
 )
 
 // waiter returns when a job has ended.

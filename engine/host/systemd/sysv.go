@@ -5,9 +5,9 @@ import (
 	"path"
 	"time"
 
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/internal/systemdpath"
-	"gyrum.ai/internal/tool"
+	"gyrum.ai/internal/format/systemdpath"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/util/tool"
 )
 
 // sysvInstall is the program by which systemctl(1) enables and disables init scripts.

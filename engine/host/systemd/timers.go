@@ -12,10 +12,10 @@ import (
 	"golang.org/x/sys/unix"
 
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/internal/systemdpath"
-	"gyrum.ai/internal/tool"
-	"gyrum.ai/internal/unitfile"
+	"gyrum.ai/internal/format/systemdpath"
+	"gyrum.ai/internal/format/unitfile"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/util/tool"
 )
 
 // systemd computes a timer's next run from its last run, or else from its previous start. So the

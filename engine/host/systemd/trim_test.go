@@ -8,7 +8,7 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
-	"gyrum.ai/internal/seed"
+	"gyrum.ai/internal/util/seed"
 )
 
 type condition struct {

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/internal/systemdpath"
+	"gyrum.ai/internal/format/systemdpath"
 )
 
 // Units answers questions about the units of a host. It implements host.Units.

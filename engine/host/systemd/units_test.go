@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"gyrum.ai/engine/host"
-	"gyrum.ai/internal/tool/tooltest"
+	"gyrum.ai/internal/util/tool/tooltest"
 )
 
 // observed is a manager with one service, which has the properties next from the first time that it is watched.

@@ -11,8 +11,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"gyrum.ai/engine/internal/effect/readers"
-	"gyrum.ai/engine/internal/systemdpath"
+	"gyrum.ai/internal/effect/readers"
+	"gyrum.ai/internal/format/systemdpath"
 )
 
 // This file tells what the restart of a unit would cost.

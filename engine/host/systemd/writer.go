@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/internal/systemdpath"
+	"gyrum.ai/internal/format/systemdpath"
+	"gyrum.ai/internal/record/fault"
 )
 
 // Sleep returns after d or when the context ends.

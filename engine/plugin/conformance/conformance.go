@@ -26,9 +26,9 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/plugin"
+	"gyrum.ai/internal/drift"
 )
 
 // Subject is the plugin to test, with resources and their hosts.

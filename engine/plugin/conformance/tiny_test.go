@@ -9,9 +9,9 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/tinywasm"
 	"gyrum.ai/engine/plugin"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/util/tinywasm"
 )
 
 // The tiny plugin is written directly in WebAssembly, which shows that the boundary does not depend on a language. It

@@ -13,14 +13,14 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"gyrum.ai/internal/lazy"
+	"gyrum.ai/internal/util/lazy"
 	"maps"
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/plugin"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/util/canonical"
 )
 
 // Name is the name of the file in the root of a catalog.

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/engine/internal/program"
 	"gyrum.ai/engine/plugin"
+	"gyrum.ai/internal/backend/program"
 )
 
 func TestTheLockPinsPrograms(t *testing.T) {

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/plugin"
+	"gyrum.ai/internal/drift"
 )
 
 // builtIn returns the plugin as part of a program whose reference build of file is 3/4, and whose one predecessor is 1/2.

@@ -8,15 +8,15 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"gyrum.ai/internal/lazy"
+	"gyrum.ai/internal/util/lazy"
 	"io"
 	"strconv"
 	"strings"
 
 	"github.com/klauspost/compress/zstd"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/util/canonical"
 )
 
 // Limits for Read and Write.

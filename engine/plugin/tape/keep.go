@@ -3,10 +3,10 @@ package tape
 import (
 	"encoding/json"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/engine/host/fault"
-	"gyrum.ai/engine/internal/manifest/keep"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/manifest/keep"
+	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/util/canonical"
 )
 
 // ambiguousKeeps returns, by request, the replies about the resources whose keep is ambiguous on the recorded host. A host gives

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"sync"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/util/canonical"
 )
 
 // Recorder forwards questions to a host and records them with their replies. Each resource type needs its own Querier,

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/util/canonical"
 )
 
 // change is one way in which the questions about an unchanged manifest differ from those of earlier versions of gyrum.

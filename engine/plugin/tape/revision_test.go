@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/util/canonical"
 )
 
 func TestOnlyOlderTapesAreAdapted(t *testing.T) {

@@ -5,8 +5,8 @@ import (
 	"maps"
 	"slices"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/util/canonical"
 )
 
 // ciphertexts is the name of the exchange that identifies the encrypted secrets of the recorded catalog. A declaration has only

@@ -17,9 +17,9 @@ import (
 	"slices"
 	"time"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
 	"gyrum.ai/engine/host"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/util/canonical"
 )
 
 // Format is the name and version of the tape format; see Write.

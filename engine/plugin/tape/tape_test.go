@@ -13,8 +13,8 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
+	"gyrum.ai/internal/drift"
 )
 
 var ask = func(t *testing.T, a host.Querier, capability, request string) string {

@@ -15,12 +15,12 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/bundle/cuerole"
+	"gyrum.ai/app/evaluator/cuerole"
+	"gyrum.ai/app/ui/terminal"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/engine/catalog/lint"
 	"gyrum.ai/engine/catalog/owntype"
-	"gyrum.ai/engine/terminal"
 )
 
 // The exit codes of the contract.

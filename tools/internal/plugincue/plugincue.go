@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"path/filepath"
 
-	"gyrum.ai/bundle/definitions"
+	"gyrum.ai/app/evaluator/definitions"
 	"gyrum.ai/engine/plugin"
 )
 

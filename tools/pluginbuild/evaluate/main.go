@@ -9,7 +9,7 @@ import (
 	"fmt"
 	"os"
 
-	"gyrum.ai/bundle/definitions"
+	"gyrum.ai/app/evaluator/definitions"
 	"gyrum.ai/tools/internal/plugincue"
 )
 

@@ -21,7 +21,7 @@ func TestABuildWithCgoConfinesItself(t *testing.T) {
 	}
 
 	for dir, tests := range map[string][]string{
-		"engine/host/confine": {
+		"internal/system/confine": {
 			"TestAConfinedProcessWritesBelowItsFolderOnly",
 			"TestAConfinedRootKeepsOneCapability",
 			"TestAProcessWithoutProcGoesOn",

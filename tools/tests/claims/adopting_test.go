@@ -10,15 +10,15 @@ import (
 )
 
 // TestTestsAdoptThroughAHelper keeps tests from writing a new catalog that nobody lints, checks and applies to a blank host. On booted
-// hosts, package realhost intercepts the command. In the process, the helpers are in engine/adopt/quiet_test.go.
+// hosts, package realhost intercepts the command. In the process, the helpers are in app/discover/quiet_test.go.
 func TestTestsAdoptThroughAHelper(t *testing.T) {
 	inProcess := regexp.MustCompile(`\bm\w*\.(Survey|Take)\(|\.Adopt\(`)
 	asCommand := regexp.MustCompile(`(?m)^(exits 2 )?gyrum (ssh )?adopt\b.*|gyrum\("adopt".*|"gyrum", ("ssh", )?"adopt".*|\sgyrum (ssh )?adopt [^"\n]*`)
 	writesNoRoles := regexp.MustCompile(`--(drift|machine|from-ansible|auto-confirm)\b`)
 	exempt := []string{
-		"engine/adopt/quiet_test.go", "tools/tests/claims/adopting_test.go",
+		"app/discover/quiet_test.go", "tools/tests/claims/adopting_test.go",
 		// These write no catalog.
-		"cmd/gyrum/internal/adopt/adoption/adoption_test.go", "cmd/gyrum/internal/adopt/adoption/withoutbackup_test.go",
+		"app/adopt/adoption_test.go", "app/adopt/withoutbackup_test.go",
 		// These add single resources to a catalog that they have written themselves.
 		"tools/tests/upgrade/cases_fifth_test.go", "tools/tests/vm/kernel_test.go",
 	}
@@ -28,8 +28,8 @@ func TestTestsAdoptThroughAHelper(t *testing.T) {
 			return err
 		}
 		text, err := fs.ReadFile(os.DirFS(root), file)
-		usesAdopt := strings.HasPrefix(file, "engine/adopt/") || strings.Contains(string(text), `"gyrum.ai/engine/adopt"`) ||
-			strings.HasPrefix(file, "cmd/gyrum/internal/adopt/adoption/")
+		usesAdopt := strings.HasPrefix(file, "app/discover/") || strings.Contains(string(text), `"gyrum.ai/app/discover"`) ||
+			strings.HasPrefix(file, "app/adopt/")
 		if call := inProcess.Find(text); call != nil && usesAdopt {
 			t.Errorf("%s calls %s); use adoptAll or adoptSome", file, call)
 		}

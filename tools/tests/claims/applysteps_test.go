@@ -9,7 +9,7 @@ import (
 
 // A step that wraps one of these hooks elsewhere would hide its place in the order of an apply.
 func TestTheStepsOfAnApplyAreListedInOnePlace(t *testing.T) {
-	allowed := []string{"engine/applysteps.go", "cmd/gyrum/internal/change/apply.go"}
+	allowed := []string{"engine/applysteps.go", "app/change/apply.go"}
 	sources(t, func(file string, parsed *ast.File) {
 		if slices.Contains(allowed, file) || strings.HasSuffix(file, "_test.go") {
 			return
@@ -27,5 +27,5 @@ func TestTheStepsOfAnApplyAreListedInOnePlace(t *testing.T) {
 			}
 			return true
 		})
-	}, "engine", "cmd/gyrum")
+	}, "app", "engine", "cmd/gyrum", "internal")
 }

@@ -138,7 +138,7 @@ func TestEveryPackageSaysWhatItDoes(t *testing.T) {
 		dir := path.Dir(file)
 		describesPackage := strings.HasPrefix(header.Doc.Text(), "Package "+header.Name.Name+" ")
 		documented[dir] = documented[dir] || describesPackage
-	}, "engine", "cmd/gyrum/internal", "internal")
+	}, "engine", "app", "internal")
 	if len(documented) == 0 {
 		t.Fatal("no packages were found")
 	}

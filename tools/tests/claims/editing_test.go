@@ -46,7 +46,7 @@ func selects(parsed *ast.File, pattern string) bool {
 func TestYAMLHasOneEditor(t *testing.T) {
 	var cutting, encoding, matching []string
 	sources(t, func(file string, parsed *ast.File) {
-		if path.Dir(file) == "engine/internal/manifest/document" || !imports(parsed, `yaml|/document"`) {
+		if path.Dir(file) == "internal/manifest/document" || !imports(parsed, `yaml|/document"`) {
 			return
 		}
 		if selects(parsed, `\.(Line|Column)$`) && selects(parsed, `^(strings|bytes)\.SplitAfter`) {
@@ -66,12 +66,12 @@ func TestYAMLHasOneEditor(t *testing.T) {
 	onlyIn(t, cutting, nil, "cuts YAML into lines: use document.Update")
 	onlyIn(t, matching, nil, "searches the text of YAML for a field: use document.Update")
 	onlyIn(t, encoding, []string{ // these write only new text
-		"engine/adopt/manifest.go",
-		"engine/bootstrap/cloudinit.go",
-		"engine/internal/backend/compose/resolved.go",
+		"app/discover/manifest.go",
+		"app/change/bootstrap/cloudinit.go",
+		"internal/backend/compose/resolved.go",
 		"engine/undo/undo.go",
-		"cmd/gyrum/internal/adopt/ansiblerun/share.go",
-		"cmd/gyrum/internal/author/starter/library_form.go",
+		"app/adopt/ansiblerun/share.go",
+		"app/author/starter/library_form.go",
 	}, "encodes YAML: if it changes a user's file, use document.Update or catalog.SetFields")
 }
 
@@ -104,8 +104,8 @@ func TestLinesHaveOneDiff(t *testing.T) {
 	}, productModules...)
 
 	onlyIn(t, comparing, []string{
-		"internal/linediff/linediff.go",
-		"engine/catalog/suggest/suggest.go", // it measures the distance between two names
-	}, "aligns two sequences: use internal/linediff")
-	onlyIn(t, importing, nil, "imports a diff: use internal/linediff, or filediff.Between to print one")
+		"internal/util/linediff/linediff.go",
+		"internal/util/suggest/suggest.go", // it measures the distance between two names
+	}, "aligns two sequences: use internal/util/linediff")
+	onlyIn(t, importing, nil, "imports a diff: use internal/util/linediff, or filediff.Between to print one")
 }

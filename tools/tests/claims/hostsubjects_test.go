@@ -34,8 +34,8 @@ func TestTheHostReaderDoesNotGrow(t *testing.T) {
 // A subject cannot come back to engine/host without the package that has its facts.
 func TestSubjectsStayOutOfPackageHost(t *testing.T) {
 	belongsTo := map[string]string{
-		"gyrum.ai/internal/services":                 "engine/internal/effect/readers",
-		"gyrum.ai/engine/internal/effect/sshdconfig": "engine/internal/effect/sshd",
+		"gyrum.ai/internal/system/services":   "internal/effect/readers",
+		"gyrum.ai/internal/format/sshdconfig": "internal/effect/sshd",
 	}
 	literals(t, func(file, text string) {
 		if owner := belongsTo[text]; owner != "" && path.Dir(file) == "engine/host" {
@@ -45,7 +45,7 @@ func TestSubjectsStayOutOfPackageHost(t *testing.T) {
 }
 
 func TestInternalPackagesDoNotImportPackageHost(t *testing.T) {
-	allowed := []string{"engine/internal/backend/health", "engine/internal/image", "engine/internal/patch"} // this list may only shrink
+	allowed := []string{"engine/host/health", "engine/image", "engine/patch"} // this list may only shrink
 	importing := map[string]bool{}
 	literals(t, func(file, text string) {
 		if text != "gyrum.ai/engine/host" {

@@ -16,43 +16,43 @@ import (
 )
 
 // typeNames has the files of the engine that still name a resource type, or treat a type's conflicts trait as its name. The list may
-// only shrink: use a trait or a capability row. engine/adopt writes manifests, so it knows every type, and so does the table of undo.
+// only shrink: use a trait or a capability row. app/discover writes manifests, so it knows every type, and so does the table of undo.
 var typeNames = map[string]string{
 	// Conflict checks, suggestions, and the names of effects.
 	"engine/catalog/internal/manifest/firewall.go": "ConflictNftables ConflictUFW",
 	"engine/catalog/internal/manifest/inputs.go":   "directory file",
-	"engine/internal/manifest/schema/near.go":      "apt_source systemd_unit",
-	"engine/catalog/internal/validate/fields.go":   "systemd_unit",
-	"engine/internal/backend/nftables/state.go":    "ConflictUFW",
-	"engine/internal/backend/sysctl/stateboot.go":  "ConflictSysctl",
-	"engine/internal/backend/sysctl/state.go":      "sysctl",
-	"engine/internal/backend/ufw/state.go":         "ConflictUFW",
+	"internal/manifest/schema/near.go":             "apt_source systemd_unit",
+	"internal/manifest/validate/fields.go":         "systemd_unit",
+	"internal/backend/nftables/state.go":           "ConflictUFW",
+	"internal/backend/sysctl/stateboot.go":         "ConflictSysctl",
+	"internal/backend/sysctl/state.go":             "sysctl",
+	"internal/backend/ufw/state.go":                "ConflictUFW",
 	// The input file:PATH also stands for the lines and settings of a file.
 	"engine/catalog/internal/manifest/parts.go": "file",
 	"engine/catalog/lint/inputs.go":             "file",
 	"engine/catalog/lint/roles.go":              "file",
 	// Trait values that are spelled like a type, the provider of a secret, and a URL scheme.
-	"engine/drift/dispatch.go":   "apt_source ssh_key sysctl",
-	"engine/host/contents.go":    "file",
-	"engine/bootstrap/source.go": "file",
+	"internal/drift/dispatch.go":     "apt_source ssh_key sysctl",
+	"engine/host/contents.go":        "file",
+	"app/change/bootstrap/source.go": "file",
 	// A lock of an earlier release grants a query that was split off later.
 	"engine/plugin/lock/upgrade.go": "symlink",
 	// Accounts, packages and units find each other by id.
 	"engine/host/declared.go": "group membership package systemd_unit user",
 	// Undo and patch declare resources of built-in types.
-	"engine/drift/patch.go":                        "command",
-	"engine/internal/patch/patch.go":               "package",
-	"engine/internal/history/reversal/reversal.go": "directory file package symlink systemd_unit",
-	"engine/undo/contents.go":                      "file",
-	"engine/undo/patch.go":                         "package",
-	"engine/undo/readers.go":                       "package systemd_unit",
-	"engine/undo/strategy.go":                      "symlink",
-	"engine/undo/undo.go":                          "systemd_unit",
+	"internal/drift/patch.go":               "command",
+	"engine/patch/patch.go":                 "package",
+	"internal/history/reversal/reversal.go": "directory file package symlink systemd_unit",
+	"engine/undo/contents.go":               "file",
+	"engine/undo/patch.go":                  "package",
+	"engine/undo/readers.go":                "package systemd_unit",
+	"engine/undo/strategy.go":               "symlink",
+	"engine/undo/undo.go":                   "systemd_unit",
 }
 
 // knowsTypes reports whether a file may name every type.
 func knowsTypes(file string) bool {
-	return strings.HasPrefix(file, "engine/adopt/") || file == "engine/internal/history/kinds/kinds.go"
+	return strings.HasPrefix(file, "app/discover/") || file == "internal/history/kinds/kinds.go"
 }
 
 var (

@@ -10,7 +10,7 @@ import (
 // gyrum ssh tests the firewall of the next boot once, for its own connection, and lets a test login decide whether sshd admits its user.
 func TestTheNextBootIsTestedOnce(t *testing.T) {
 	callers := map[string][]string{
-		"LoadBoot":         {"cmd/gyrum/internal/ssh/loginpath/bootfirewall.go"},
+		"LoadBoot":         {"app/change/loginpath/bootfirewall.go"},
 		"LoginAfterReboot": {"engine/sshaccess.go", "engine/host/sshaccess.go"},
 	}
 	sources(t, func(file string, parsed *ast.File) {
@@ -24,8 +24,8 @@ func TestTheNextBootIsTestedOnce(t *testing.T) {
 
 	// Whoever follows a packet through a loaded rule set has to know this hook.
 	literals(t, func(file, text string) {
-		if text == "ingress" && path.Dir(file) != "internal/packetfilter" {
-			t.Errorf("%s has %q: use internal/packetfilter", file, text)
+		if text == "ingress" && path.Dir(file) != "internal/system/packetfilter" {
+			t.Errorf("%s has %q: use internal/system/packetfilter", file, text)
 		}
 	}, productModules...)
 }

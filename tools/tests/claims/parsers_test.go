@@ -10,7 +10,7 @@ import (
 )
 
 // productModules are the directories with the code of the programs.
-var productModules = []string{"internal", "engine", "cmd", "fleet", "bundle"}
+var productModules = []string{"internal", "engine", "app", "cmd"}
 
 // Whoever wants to parse one of these sources has to name it. So a second parser shows here.
 func TestEachSourceOfHostFactsHasOneReader(t *testing.T) {
@@ -23,20 +23,20 @@ func TestEachSourceOfHostFactsHasOneReader(t *testing.T) {
 		// allowed has the packages that may have such a literal. It may only shrink.
 		allowed []string
 	}{
-		{`mountinfo$|^/proc/.*mounts$`, "internal/mounttab", []string{"internal/mounttab"}},
-		{`^/etc/fstab$`, "mounttab.Fstab", []string{"internal/mounttab",
-			"engine/internal/systemdpath"}}, // it lists the inputs of systemd's generators
-		{`^/proc/net/`, "internal/procnet", []string{"internal/procnet"}},
-		{`^/etc/(passwd|group|g?shadow)-?$`, "internal/passwd", []string{"internal/passwd",
+		{`mountinfo$|^/proc/.*mounts$`, "internal/format/mounttab", []string{"internal/format/mounttab"}},
+		{`^/etc/fstab$`, "mounttab.Fstab", []string{"internal/format/mounttab",
+			"internal/format/systemdpath"}}, // it lists the inputs of systemd's generators
+		{`^/proc/net/`, "internal/format/procnet", []string{"internal/format/procnet"}},
+		{`^/etc/(passwd|group|g?shadow)-?$`, "internal/format/passwd", []string{"internal/format/passwd",
 			"engine/host/hosttest"}}, // it models the tools that write these files
-		{`User_Alias|^/etc/sudoers\.d/\*$`, "internal/sudoers", []string{"internal/sudoers"}},
-		{`^/var/spool/cron/crontabs/?$|@\\w\+`, "internal/crontab", []string{"internal/crontab"}},
-		{`^list-unit(s|-files)$|information_schema\.schemata`, "internal/inventory", []string{"internal/inventory",
-			"internal/systemctl"}}, // it parses the answers
-		{`^ip6?tables-save$`, "internal/inventory", []string{"internal/inventory",
-			"internal/packetfilter"}}, // it follows one connection through the chains
-		{`(^|/)docker\.sock\b|^/containers/(json|$)`, "internal/docker", []string{"internal/docker"}}, // the socket is root
-		{`FROM pg_(authid|database)`, "engine/internal/postgres", []string{"engine/internal/postgres"}},
+		{`User_Alias|^/etc/sudoers\.d/\*$`, "internal/format/sudoers", []string{"internal/format/sudoers"}},
+		{`^/var/spool/cron/crontabs/?$|@\\w\+`, "internal/format/crontab", []string{"internal/format/crontab"}},
+		{`^list-unit(s|-files)$|information_schema\.schemata`, "internal/system/inventory", []string{"internal/system/inventory",
+			"internal/format/systemctl"}}, // it parses the answers
+		{`^ip6?tables-save$`, "internal/system/inventory", []string{"internal/system/inventory",
+			"internal/system/packetfilter"}}, // it follows one connection through the chains
+		{`(^|/)docker\.sock\b|^/containers/(json|$)`, "internal/system/docker", []string{"internal/system/docker"}}, // the socket is root
+		{`FROM pg_(authid|database)`, "internal/backend/postgres", []string{"internal/backend/postgres"}},
 	} {
 		source := regexp.MustCompile(c.literal)
 		used := map[string]bool{}
@@ -66,11 +66,11 @@ func TestSmallHelpersAreNotWrittenAgain(t *testing.T) {
 				continue
 			}
 			ofFields := path.Dir(file) == "engine/catalog/internal/expand" // it compares paths in a document
-			if containment.MatchString(f.Name.Name) && returnsOnly(f, "bool") && path.Dir(file) != "internal/subpath" && !ofFields {
-				t.Errorf("%s declares %s: use internal/subpath", file, f.Name)
+			if containment.MatchString(f.Name.Name) && returnsOnly(f, "bool") && path.Dir(file) != "internal/util/subpath" && !ofFields {
+				t.Errorf("%s declares %s: use internal/util/subpath", file, f.Name)
 			}
-			if returnsLazyRegexp(f) && path.Dir(file) != "internal/lazy" {
-				t.Errorf("%s declares %s: use internal/lazy", file, f.Name)
+			if returnsLazyRegexp(f) && path.Dir(file) != "internal/util/lazy" {
+				t.Errorf("%s declares %s: use internal/util/lazy", file, f.Name)
 			}
 		}
 	}, productModules...)

@@ -12,7 +12,7 @@ func TestProgramsDoNotImportTesting(t *testing.T) {
 	const exception = "gyrum.ai/plugins/corpus"
 
 	list := exec.Command("go", "list", "-deps", "-f", `{{.ImportPath}} {{join .Imports " "}}`,
-		"./cmd/gyrum", "./cmd/gyrum-hub", "./bundle/gyrum-eval", "./fleet/gyrum-link")
+		"./cmd/gyrum", "./cmd/gyrum-hub", "./cmd/gyrum-eval", "./cmd/gyrum-link")
 	list.Dir = root
 	out, err := list.CombinedOutput()
 	if err != nil {
@@ -22,7 +22,7 @@ func TestProgramsDoNotImportTesting(t *testing.T) {
 	for line := range strings.Lines(string(out)) {
 		name, imports, _ := strings.Cut(line, " ")
 		if name != exception && slices.Contains(strings.Fields(imports), "testing") {
-			t.Errorf("%s imports testing: use internal/testbinary, or move the code to a test", name)
+			t.Errorf("%s imports testing: use internal/util/testbinary, or move the code to a test", name)
 		}
 	}
 }

@@ -11,7 +11,7 @@ import (
 // The members that store the state of a rollout's record are only an encoding. State.After is the one transition.
 func TestOnlyOneFileChangesTheStateOfARollout(t *testing.T) {
 	sources(t, func(file string, parsed *ast.File) {
-		if file == "cmd/gyrum/internal/ssh/ledger/state.go" {
+		if file == "app/rollout/ledger/state.go" {
 			return
 		}
 		for n := range ast.Preorder(parsed) {
@@ -20,14 +20,14 @@ func TestOnlyOneFileChangesTheStateOfARollout(t *testing.T) {
 				t.Errorf("%s uses %s: call State or After", file, types.ExprString(member))
 			}
 		}
-	}, "cmd/gyrum/internal/ssh/ledger", "cmd/gyrum/internal/ssh/controller", "cmd/gyrum/internal/ssh/serve")
+	}, "app/rollout/ledger", "app/ssh/controller", "app/ssh/serve")
 }
 
 // The steps of a rollout record an outcome, and report.go makes the text and the exit code of it.
 func TestNoStepOfARolloutEditsAReply(t *testing.T) {
 	steps := []string{"cleanup", "failures", "judge", "lockout", "outcome", "patch", "paused", "proof", "repeats", "rollout", "soak", "undo", "unfinished"}
 	sources(t, func(file string, parsed *ast.File) {
-		if !slices.Contains(steps, strings.TrimSuffix(strings.TrimPrefix(file, "cmd/gyrum/internal/ssh/controller/"), ".go")) {
+		if !slices.Contains(steps, strings.TrimSuffix(strings.TrimPrefix(file, "app/ssh/controller/"), ".go")) {
 			return
 		}
 		for n := range ast.Preorder(parsed) {
@@ -42,5 +42,5 @@ func TestNoStepOfARolloutEditsAReply(t *testing.T) {
 				}
 			}
 		}
-	}, "cmd/gyrum/internal/ssh/controller")
+	}, "app/ssh/controller")
 }

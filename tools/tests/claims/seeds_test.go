@@ -33,11 +33,11 @@ func TestTestsUseTheSeedOfTheRun(t *testing.T) {
 		}
 		found := unseeded.FindString(text)
 		if found != "" && strings.Contains(text, `"math/rand`) {
-			t.Errorf("%s: %s cannot be repeated: use seed.Rand from gyrum.ai/internal/seed", file, found)
+			t.Errorf("%s: %s cannot be repeated: use seed.Rand from gyrum.ai/internal/util/seed", file, found)
 		}
 		return nil
 	}
-	for _, dir := range []string{"bundle", "cmd", "engine", "fleet", "internal", "plugins", "tools"} {
+	for _, dir := range []string{"app", "cmd", "engine", "internal", "plugins", "tools"} {
 		if err := fs.WalkDir(os.DirFS(root), dir, check); err != nil {
 			t.Fatal(err)
 		}

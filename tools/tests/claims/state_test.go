@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/internal/state"
+	"gyrum.ai/internal/record/state"
 )
 
 // A second store has to lock, check a format, write durably, or name its file. So it shows here.
@@ -19,7 +19,7 @@ func TestStateHasOneStore(t *testing.T) {
 	type use struct{ file, text string }
 	var all []use
 	sources(t, func(file string, parsed *ast.File) {
-		if path.Dir(file) == "internal/state" {
+		if path.Dir(file) == "internal/record/state" {
 			return
 		}
 		for n := range ast.Preorder(parsed) {
@@ -42,24 +42,24 @@ func TestStateHasOneStore(t *testing.T) {
 		allowed []string
 	}{
 		{`^(syscall|unix)\.Flock\(\)$`, "call state.Lock", nil},
-		{`^state\.File\{\}$`, "declare the file in internal/state", nil},
+		{`^state\.File\{\}$`, "declare the file in internal/record/state", nil},
 		{`^(drift|state)\.CheckFormat\(\)$`, "call state.File.Read", []string{
-			"engine/drift",                                                                                                                              // the released name
-			"engine/catalog/catalogtest", "engine/internal/manifest/schema", "engine/plugin", "engine/plugin/lock", "cmd/gyrum/internal/author/starter", // a catalog
-			"cmd/gyrum-hub/internal/keys",
+			"internal/drift",                                                                                                      // the released name
+			"engine/catalog/catalogtest", "internal/manifest/schema", "engine/plugin", "engine/plugin/lock", "app/author/starter", // a catalog
+			"app/hub/keys",
 		}},
 		{`^atomicfile\.(Write|Stream)\(\)$`, "call state.File.Write", []string{
-			"engine/catalog/lint", "engine/catalog/internal/pin", "cmd/gyrum/internal/author/starter", "cmd/gyrum/internal/author/secrets", // a catalog
-			"cmd/gyrum/internal/author/typeset",
-			"engine/host/own", "cmd/gyrum/internal/rehearse/tapes", "cmd/gyrum/internal/ssh/schedule", // tapes, reports and metrics
-			"cmd/gyrum/internal/fleet/orders", "cmd/gyrum/internal/ssh/remote", "fleet/member", // queues, uploads and signers
-			"cmd/gyrum-hub", "cmd/gyrum-hub/internal/keys",
+			"engine/catalog/lint", "engine/catalog/internal/pin", "app/author/starter", "app/author/secrets", // a catalog
+			"app/author/typeset",
+			"internal/system/own", "app/author/tapes", "app/agent/schedule", // tapes, reports and metrics
+			"app/fleet/orders", "app/ssh/remote", "app/fleet/member", // queues, uploads and signers
+			"cmd/gyrum-hub", "app/hub/keys",
 		}},
-		{`^"/?[a-z][a-z-]*\.json"$`, "declare the file in internal/state", []string{
-			"engine/catalog", "engine/catalog/owntype", "cmd/gyrum/internal/author/plugintest", "cmd/gyrum/internal/author/starter", "bundle/definitions", // a catalog
-			"engine/rehearse", "cmd/gyrum/internal/adopt/ansiblerun", // in a temporary copy of a host
-			"cmd/gyrum-hub/internal/backup", "cmd/gyrum-hub/internal/keys",
-			"fleet/message", "fleet/operator", // URLs
+		{`^"/?[a-z][a-z-]*\.json"$`, "declare the file in internal/record/state", []string{
+			"engine/catalog", "engine/catalog/owntype", "app/author/plugintest", "app/author/starter", "app/evaluator/definitions", // a catalog
+			"app/rehearse", "app/adopt/ansiblerun", // in a temporary copy of a host
+			"app/hub/backup", "app/hub/keys",
+			"app/protocol/message", "app/fleet/operator", // URLs
 		}},
 	} {
 		pattern := regexp.MustCompile(c.use)

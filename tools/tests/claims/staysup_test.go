@@ -10,13 +10,13 @@ import (
 	"testing"
 )
 
-// observersOfServices are the packages that watch services, and internal/verdict itself.
-var observersOfServices = []string{"engine/host/systemd", "engine/doctor", "cmd/gyrum/internal/rehearse/fresh", "internal/docker", "internal/verdict"}
+// observersOfServices are the packages that watch services, and internal/record/verdict itself.
+var observersOfServices = []string{"engine/host/systemd", "engine/doctor", "app/rebuild", "internal/system/docker", "internal/record/verdict"}
 
 // A second answer to "does this service stay up?" needs a limit for the number of restarts, or for the length of a run.
 func TestWhetherAServiceStaysUpHasOneAnswer(t *testing.T) {
 	sources(t, func(file string, parsed *ast.File) {
-		if file == "internal/verdict/limits.go" || file == "internal/verdict/stays.go" {
+		if file == "internal/record/verdict/limits.go" || file == "internal/record/verdict/stays.go" {
 			return
 		}
 		observes := slices.Contains(observersOfServices, path.Dir(file))
@@ -26,7 +26,7 @@ func TestWhetherAServiceStaysUpHasOneAnswer(t *testing.T) {
 				limit = runLimit(n)
 			}
 			if limit != "" {
-				t.Errorf("%s has the limit %s: add an occasion to internal/verdict/limits.go, and ask verdict.Stays", file, limit)
+				t.Errorf("%s has the limit %s: add an occasion to internal/record/verdict/limits.go, and ask verdict.Stays", file, limit)
 			}
 		}
 	}, productModules...)

@@ -71,7 +71,7 @@ func literals(t *testing.T, visit func(file, text string), dirs ...string) {
 func TestOnlyThePackageBackEndReachesDpkg(t *testing.T) {
 	access := regexp.MustCompile(`/var/(lib|log)/dpkg|extended_states|DPKG_ADMINDIR|dpkg-query|^(/usr/bin/)?(dpkg|apt-mark)$|engine/host/dpkg$`)
 	reaches := map[string]bool{ // this list may only shrink
-		"engine/internal/pkgdb": false, // the inventory
+		"internal/system/pkgdb": false, // the inventory
 		"engine/host/dpkg":      false, // host.Packages and host.PackageWriter
 		"engine/host/hosttest":  false, // their model
 		"engine/host/system":    false, // picks the back end
@@ -85,7 +85,7 @@ func TestOnlyThePackageBackEndReachesDpkg(t *testing.T) {
 			return
 		}
 		reaches[path.Dir(file)] = true
-	}, "engine", "cmd", "fleet", "bundle", "plugins")
+	}, "app", "engine", "cmd", "internal", "plugins")
 	for dir, does := range reaches {
 		if !does {
 			t.Errorf("%s does not reach dpkg: remove it from the list", dir)
@@ -95,18 +95,18 @@ func TestOnlyThePackageBackEndReachesDpkg(t *testing.T) {
 
 func TestFormatsArePure(t *testing.T) {
 	impure := regexp.MustCompile(`^(os|os/.*|io/fs|net|net/http|syscall|time|golang.org/x/sys/.*|gyrum.ai/.*)$`)
-	pure := regexp.MustCompile(`^gyrum.ai/(engine/internal/format.*|engine/host/lines|internal/lazy)$`)
+	pure := regexp.MustCompile(`^gyrum.ai/(internal/format.*|internal/format/lines|internal/util/lazy)$`)
 	literals(t, func(file, text string) {
 		if impure.MatchString(text) && !pure.MatchString(text) {
 			t.Errorf("%s imports %s: a format only parses, edits and renders bytes", file, text)
 		}
-	}, "engine/internal/format", "engine/host/lines")
+	}, "internal/format", "internal/format/lines")
 }
 
 func TestOnlyPackageMainKnowsFlags(t *testing.T) {
 	literals(t, func(file, text string) {
-		if strings.HasPrefix(text, "github.com/spf13/") && path.Dir(file) != "cmd/gyrum/internal/ui/reference" { // it documents the commands
+		if strings.HasPrefix(text, "github.com/spf13/") && path.Dir(file) != "app/ui/reference" { // it documents the commands
 			t.Errorf("%s imports %s: take a request or options instead of flags", file, text)
 		}
-	}, "cmd/gyrum/internal")
+	}, "app")
 }

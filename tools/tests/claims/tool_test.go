@@ -14,7 +14,7 @@ func TestProgramsAreAskedThroughOnePackage(t *testing.T) {
 	allowed := map[string][]string{
 		"process.Run": nil,
 		// They pass the output and the exit status on.
-		"tool.Run": {"engine/host/process", "engine/rehearse", "cmd/gyrum/internal/rehearse/dryrun"},
+		"tool.Run": {"engine/host/process", "app/rehearse", "app/rehearse/dryrun"},
 	}
 	sources(t, func(file string, parsed *ast.File) {
 		for n := range ast.Preorder(parsed) {
@@ -27,7 +27,7 @@ func TestProgramsAreAskedThroughOnePackage(t *testing.T) {
 				}
 			case *ast.FuncDecl:
 				if n.Name.Name == "systemctl" || n.Name.Name == "journalctl" {
-					t.Errorf("%s declares %s: use internal/tool", file, n.Name)
+					t.Errorf("%s declares %s: use internal/util/tool", file, n.Name)
 				}
 			}
 		}
@@ -40,14 +40,14 @@ func TestSystemdHasOneRunnerAndEachLanguageOneQuoter(t *testing.T) {
 		// allowed has the files and packages that may have such a literal. It may only shrink.
 		allowed []string
 	}{
-		{`^(/usr)?(/bin/)?(systemctl|journalctl)$`, "tool.Systemctl or tool.Journal", []string{"internal/tool",
-			"engine/rehearse", "cmd/gyrum/internal/rehearse/fresh/upgrade.go", // they name the programs of a copy of the machine
-			"internal/inventory", "engine/adopt/facts.go"}}, // an inventory gets its runner, which may be that of a copy
-		{`^'\\{1,2}''$|^'\\?"'\\?"'$`, "tool.ShellQuote", []string{"internal/tool"}},
-		{`^\$\$$`, "tool.SystemdQuote", []string{"internal/tool",
-			"engine/internal/manifest/placeholder", "engine/catalog/internal/expand/pitfalls.go", // a catalog's filter depends on the setting around it
-			"engine/internal/backend/compose/variables.go", // Compose has the same escape
-			"engine/rehearse/system_linux.go"}},            // systemd-run takes arguments, and no command line
+		{`^(/usr)?(/bin/)?(systemctl|journalctl)$`, "tool.Systemctl or tool.Journal", []string{"internal/util/tool",
+			"app/rehearse", "app/rebuild/upgrade.go", // they name the programs of a copy of the machine
+			"internal/system/inventory", "app/discover/facts.go"}}, // an inventory gets its runner, which may be that of a copy
+		{`^'\\{1,2}''$|^'\\?"'\\?"'$`, "tool.ShellQuote", []string{"internal/util/tool"}},
+		{`^\$\$$`, "tool.SystemdQuote", []string{"internal/util/tool",
+			"internal/manifest/placeholder", "engine/catalog/internal/expand/pitfalls.go", // a catalog's filter depends on the setting around it
+			"internal/backend/compose/variables.go", // Compose has the same escape
+			"app/rehearse/system_linux.go"}},        // systemd-run takes arguments, and no command line
 	} {
 		source := regexp.MustCompile(c.literal)
 		used := map[string]bool{}

@@ -8,7 +8,7 @@ import (
 
 // The flag, the older flags and a hub's approval all take precedence over the setting undo_on. Another reader would miss one of them.
 func TestTheSettingForUndosHasOneReader(t *testing.T) {
-	const reader = "cmd/gyrum/internal/change/policy.go"
+	const reader = "app/change/policy.go"
 	sources(t, func(file string, parsed *ast.File) {
 		if file == reader || strings.HasSuffix(file, "_test.go") {
 			return

@@ -18,16 +18,16 @@ func TestUnitFilesHaveOneReader(t *testing.T) {
 		// allowed has the packages that may have such a literal. It may only shrink.
 		allowed []string
 	}{
-		{`go-systemd/v\d+/unit$|SYSTEMCTL_INSTALL_CLIENT_SIDE`, []string{"internal/unitfile"}},
+		{`go-systemd/v\d+/unit$|SYSTEMCTL_INSTALL_CLIENT_SIDE`, []string{"internal/format/unitfile"}},
 		{`^\.d/(\[\^\.\])?\*\.conf$`, []string{
-			"engine/host/hosttest",             // it models systemd, independently of the code that it tests
-			"cmd/gyrum/internal/ssh/loginpath", // the drop-ins of networkd
-			"engine/internal/effect/layers",    // those of fail2ban
-			"engine/host/systemd",              // it names drop-ins that nobody has declared, without reading them
-			"engine/internal/backend/nftables", // so does this
+			"engine/host/hosttest",      // it models systemd, independently of the code that it tests
+			"app/change/loginpath",      // the drop-ins of networkd
+			"internal/effect/layers",    // those of fail2ban
+			"engine/host/systemd",       // it names drop-ins that nobody has declared, without reading them
+			"internal/backend/nftables", // so does this
 		}},
-		{`^/usr/local/lib/systemd/system/?$|^/etc/systemd/system\.attached$`, []string{"internal/unitfile",
-			"engine/agent"}}, // it watches the directories that people edit
+		{`^/usr/local/lib/systemd/system/?$|^/etc/systemd/system\.attached$`, []string{"internal/format/unitfile",
+			"app/agent"}}, // it watches the directories that people edit
 	} {
 		source := regexp.MustCompile(c.literal)
 		used := map[string]bool{}
@@ -37,7 +37,7 @@ func TestUnitFilesHaveOneReader(t *testing.T) {
 			}
 			used[path.Dir(l.file)] = true
 			if !slices.Contains(c.allowed, path.Dir(l.file)) {
-				t.Errorf("%s has %q: use internal/unitfile", l.file, l.text)
+				t.Errorf("%s has %q: use internal/format/unitfile", l.file, l.text)
 			}
 		}
 		for _, dir := range c.allowed {

@@ -26,7 +26,7 @@ func badWait(n ast.Node) string {
 	case *ast.ForStmt:
 		for inner := range ast.Preorder(n) {
 			if e, ok := inner.(ast.Expr); ok && clockCheck.MatchString(types.ExprString(e)) {
-				return "a loop with its own deadline: use poll.Until from gyrum.ai/internal/poll"
+				return "a loop with its own deadline: use poll.Until from gyrum.ai/internal/util/poll"
 			}
 		}
 	}
@@ -34,7 +34,7 @@ func badWait(n ast.Node) string {
 }
 
 func TestTestsWaitWithPoll(t *testing.T) {
-	for _, dir := range []string{"bundle", "cmd", "engine", "fleet", "plugins", "tools"} {
+	for _, dir := range []string{"app", "cmd", "engine", "internal", "plugins", "tools"} {
 		err := fs.WalkDir(os.DirFS(root), dir, func(file string, _ fs.DirEntry, err error) error {
 			if err != nil || !strings.HasSuffix(file, "_test.go") || strings.Contains(file, "/testdata/") {
 				return err

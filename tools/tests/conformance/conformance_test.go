@@ -7,9 +7,9 @@ import (
 	"path/filepath"
 	"testing"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/plugin"
 	"gyrum.ai/engine/plugin/conformance"
+	"gyrum.ai/internal/drift"
 	"gyrum.ai/plugins"
 	"gyrum.ai/plugins/corpus"
 	"gyrum.ai/plugins/guest"

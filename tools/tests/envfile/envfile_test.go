@@ -14,8 +14,8 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/engine/host/envfile"
-	"gyrum.ai/internal/seed"
+	"gyrum.ai/internal/format/envfile"
+	"gyrum.ai/internal/util/seed"
 	"gyrum.ai/tools/tests/realhost"
 	"pgregory.net/rapid"
 )

@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"gyrum.ai/internal/poll"
+	"gyrum.ai/internal/util/poll"
 )
 
 // inside runs a command of this binary inside a host.

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/internal/poll"
-	"gyrum.ai/internal/seed"
+	"gyrum.ai/internal/util/poll"
+	"gyrum.ai/internal/util/seed"
 	"gyrum.ai/tools/tests/realhost"
 )
 

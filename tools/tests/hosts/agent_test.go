@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"gyrum.ai/engine/agent"
-	"gyrum.ai/internal/poll"
+	"gyrum.ai/app/agent"
+	"gyrum.ai/internal/util/poll"
 	"gyrum.ai/tools/tests/realhost"
 )
 

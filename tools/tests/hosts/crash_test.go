@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"gyrum.ai/internal/seed"
+	"gyrum.ai/internal/util/seed"
 	"gyrum.ai/tools/tests/realhost"
 )
 

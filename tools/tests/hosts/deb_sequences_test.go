@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/internal/seed"
+	"gyrum.ai/internal/util/seed"
 	"gyrum.ai/tools/tests/realhost"
 )
 

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"gyrum.ai/internal/certfile/certtest"
+	"gyrum.ai/internal/format/certfile/certtest"
 	"gyrum.ai/tools/tests/realhost"
 )
 

@@ -15,7 +15,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"gyrum.ai/internal/poll"
+	"gyrum.ai/internal/util/poll"
 	"gyrum.ai/tools/tests/realhost"
 )
 

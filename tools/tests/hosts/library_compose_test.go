@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/internal/seed"
+	"gyrum.ai/internal/util/seed"
 	"gyrum.ai/tools/tests/realhost"
 )
 
@@ -147,7 +147,7 @@ func skipWithoutCurrentCompose(t *testing.T) {
 // addEarlierRole puts a release's version of the role compose into /c, as gyrum role add of that release did.
 func (m *managed) addEarlierRole(release string) {
 	m.t.Helper()
-	library := os.DirFS(filepath.Join(repository(), "cmd/gyrum/internal/author/starter/earlier", release))
+	library := os.DirFS(filepath.Join(repository(), "app/author/starter/earlier", release))
 	digests := map[string]string{}
 	err := fs.WalkDir(library, ".", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() || !strings.HasPrefix(name, "host-roles/compose") {

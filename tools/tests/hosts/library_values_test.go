@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"gyrum.ai/internal/seed"
+	"gyrum.ai/internal/util/seed"
 )
 
 // plausible are values that somebody might write for any value of a role.

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/drift"
 	"gyrum.ai/tools/tests/realhost"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/drift"
 	"gyrum.ai/tools/tests/realhost"
 )
 

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/internal/problem"
+	"gyrum.ai/internal/record/problem"
 	"gyrum.ai/tools/tests/realhost"
 )
 

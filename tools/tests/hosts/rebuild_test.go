@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"gyrum.ai/internal/poll"
-	"gyrum.ai/internal/seed"
+	"gyrum.ai/internal/util/poll"
+	"gyrum.ai/internal/util/seed"
 	"gyrum.ai/tools/tests/realhost"
 )
 

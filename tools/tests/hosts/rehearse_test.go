@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"gyrum.ai/internal/poll"
+	"gyrum.ai/internal/util/poll"
 )
 
 // rehearsal is what rehearse -o json prints.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/internal/problem"
+	"gyrum.ai/internal/record/problem"
 	"gyrum.ai/tools/tests/realhost"
 )
 

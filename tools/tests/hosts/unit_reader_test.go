@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/internal/unitfile"
+	"gyrum.ai/internal/format/unitfile"
 )
 
 // layeredUnits makes units that have files in many places. Each file adds its own variable to the environment.

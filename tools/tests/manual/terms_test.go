@@ -54,7 +54,7 @@ func paraphrases(text string) []string {
 
 // The generated reference brings the descriptions of fields into this test, and words.txt has the reason codes of gyrum explain.
 func TestManualUsesStandardTerms(t *testing.T) {
-	for _, name := range append(sources(t, ".md"), "engine/drift/words.txt") {
+	for _, name := range append(sources(t, ".md"), "internal/drift/words.txt") {
 		if strings.HasPrefix(name, "docs/adr/0") || name == "CHANGELOG.md" { // historical records
 			continue
 		}

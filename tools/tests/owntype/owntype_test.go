@@ -20,9 +20,9 @@ import (
 
 	"github.com/santhosh-tekuri/jsonschema/v6"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/plugin"
 	"gyrum.ai/engine/plugin/conformance"
+	"gyrum.ai/internal/drift"
 	"gyrum.ai/tools/internal/plugincache"
 )
 
@@ -50,7 +50,7 @@ func build(t *testing.T) string {
 		if built.dir, built.err = os.MkdirTemp("", "gyrum-owntype-"); built.err != nil {
 			return
 		}
-		for name, pkg := range map[string]string{"gyrum": "./cmd/gyrum", "gyrum-eval": "./bundle/gyrum-eval"} {
+		for name, pkg := range map[string]string{"gyrum": "./cmd/gyrum", "gyrum-eval": "./cmd/gyrum-eval"} {
 			if built.err = run(root, nil, "go", "build", "-o", filepath.Join(built.dir, name), pkg); built.err != nil {
 				return
 			}

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/internal/poll"
+	"gyrum.ai/internal/util/poll"
 	"gyrum.ai/tools/tests/realhost"
 )
 

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"gyrum.ai/internal/poll"
+	"gyrum.ai/internal/util/poll"
 	"gyrum.ai/tools/tests/realhost"
 )
 

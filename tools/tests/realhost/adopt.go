@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/internal/tool"
+	"gyrum.ai/internal/util/tool"
 )
 
 // rebuiltByTest names the tests that apply their new catalog to a blank host themselves, and then ask its services.

@@ -1,6 +1,6 @@
 package realhost
 
-import "gyrum.ai/internal/poll"
+import "gyrum.ai/internal/util/poll"
 
 // Await waits until a shell script succeeds inside the host, and returns what that run of it printed. The script should test the result that
 // the test goes on to assert, not something that usually comes with it.

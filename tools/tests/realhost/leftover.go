@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"gyrum.ai/internal/mounttab"
+	"gyrum.ai/internal/format/mounttab"
 )
 
 // cgroupMount returns where the unified cgroup hierarchy is mounted, or "".

@@ -13,11 +13,11 @@ import (
 
 	"pgregory.net/rapid"
 
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host/hosttest"
 	"gyrum.ai/engine/plugin"
 	"gyrum.ai/engine/plugin/tape"
-	"gyrum.ai/internal/seed"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/util/seed"
 	"gyrum.ai/tools/internal/plugincache"
 	"gyrum.ai/tools/tests/needles"
 )

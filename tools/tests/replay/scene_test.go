@@ -15,13 +15,13 @@ import (
 	"time"
 
 	"gyrum.ai/engine/catalog"
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/host/hosttest"
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/engine/plugin"
 	"gyrum.ai/engine/plugin/tape"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/system/fsys"
 	"gyrum.ai/plugins"
 )
 

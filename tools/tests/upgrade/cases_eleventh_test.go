@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"gyrum.ai/fleet/view"
+	"gyrum.ai/app/protocol/view"
 )
 
 // eleventhCases continue the cases of testdata/write-0.11.0.sh.

@@ -3,7 +3,7 @@ package upgrade
 import (
 	"testing"
 
-	"gyrum.ai/internal/compat"
+	"gyrum.ai/internal/util/compat"
 	"gyrum.ai/tools/tests/realhost"
 )
 

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"gyrum.ai/fleet/view"
+	"gyrum.ai/app/protocol/view"
 	"gyrum.ai/tools/tests/realhost"
 )
 

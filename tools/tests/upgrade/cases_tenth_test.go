@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/engine/host/fsys"
 	"gyrum.ai/engine/journal"
+	"gyrum.ai/internal/system/fsys"
 )
 
 // tenthCases continue the cases of testdata/write-0.10.0.sh.

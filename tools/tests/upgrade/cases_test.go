@@ -13,10 +13,10 @@ import (
 
 	"github.com/minio/highwayhash"
 
-	"gyrum.ai/fleet/approval"
-	"gyrum.ai/fleet/member"
-	"gyrum.ai/fleet/signature"
-	"gyrum.ai/fleet/view"
+	"gyrum.ai/app/fleet/member"
+	"gyrum.ai/app/protocol/approval"
+	"gyrum.ai/app/protocol/signature"
+	"gyrum.ai/app/protocol/view"
 	"gyrum.ai/tools/tests/realhost"
 )
 

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"gyrum.ai/engine/catalog/owntype"
-	"gyrum.ai/engine/drift"
 	"gyrum.ai/engine/plugin/lock"
+	"gyrum.ai/internal/drift"
 )
 
 const lockFile = "srv/catalog/gyrum.lock"

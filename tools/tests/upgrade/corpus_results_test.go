@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/drift"
 )
 
 // results is what a release makes of a catalog. A key is "validate", "lint", or a host with a subject, and may name a part of that.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/internal/state"
+	"gyrum.ai/internal/record/state"
 )
 
 // placeNames has the last element of the directory of each place, where that is always the same.
@@ -28,14 +28,14 @@ var unlistedFiles = map[state.File]string{
 	state.Updates:      isCached,
 }
 
-// declaredFiles returns the files that internal/state declares in any place.
+// declaredFiles returns the files that internal/record/state declares in any place.
 func declaredFiles(t *testing.T) (all []state.File) {
 	const mostPlaces = 100 // the package does not count them, and a new one must not be missed
 	for place := range state.Place(mostPlaces) {
 		all = append(all, state.Files(place)...)
 	}
 	if len(all) == 0 {
-		t.Fatal("internal/state declares no file")
+		t.Fatal("internal/record/state declares no file")
 	}
 	return all
 }

@@ -9,12 +9,12 @@ import (
 	"testing"
 	"time"
 
-	"gyrum.ai/engine/agent"
-	"gyrum.ai/engine/host/fsys"
+	"gyrum.ai/app/agent"
 	"gyrum.ai/engine/pause"
 	"gyrum.ai/engine/status"
 	"gyrum.ai/engine/undo"
-	"gyrum.ai/internal/state"
+	"gyrum.ai/internal/record/state"
+	"gyrum.ai/internal/system/fsys"
 )
 
 // keeps reports each value of an old JSON document that the new one lacks or has changed.

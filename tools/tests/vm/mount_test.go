@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/internal/seed"
+	"gyrum.ai/internal/util/seed"
 	"gyrum.ai/tools/tests/mountcases"
 )
 

@@ -9,11 +9,11 @@ import (
 
 	"gyrum.ai/engine/catalog/evaluate"
 	"gyrum.ai/engine/catalog/internal/tree"
-	"gyrum.ai/engine/catalog/internal/validate"
-	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/engine/internal/manifest/document"
-	"gyrum.ai/engine/internal/manifest/schema"
-	"gyrum.ai/internal/lazy"
+	"gyrum.ai/internal/manifest/document"
+	"gyrum.ai/internal/manifest/schema"
+	"gyrum.ai/internal/manifest/validate"
+	"gyrum.ai/internal/util/canonical"
+	"gyrum.ai/internal/util/lazy"
 )
 
 var (

@@ -6,10 +6,10 @@ import (
 	"strconv"
 	"strings"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/manifest/document"
-	"gyrum.ai/engine/internal/manifest/schema"
-	"gyrum.ai/internal/lazy"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/manifest/document"
+	"gyrum.ai/internal/manifest/schema"
+	"gyrum.ai/internal/util/lazy"
 )
 
 // use is a substitution in a resource.

@@ -9,10 +9,10 @@ import (
 	"sync"
 
 	"gyrum.ai/engine/catalog/internal/manifest"
-	"gyrum.ai/engine/catalog/internal/validate"
-	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/engine/internal/manifest/document"
-	"gyrum.ai/engine/internal/manifest/schema"
+	"gyrum.ai/internal/manifest/document"
+	"gyrum.ai/internal/manifest/schema"
+	"gyrum.ai/internal/manifest/validate"
+	"gyrum.ai/internal/util/canonical"
 )
 
 // maxNesting is how many groups can be around a resource. cue/values.cue has the same limit.

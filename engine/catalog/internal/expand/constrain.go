@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/catalog/internal/layers"
-	"gyrum.ai/engine/internal/manifest/document"
-	"gyrum.ai/engine/internal/manifest/schema"
+	"gyrum.ai/internal/manifest/document"
+	"gyrum.ai/internal/manifest/schema"
 )
 
 // constraints adds a role's constraints to the declarations of its values, and checks the defaults against them.

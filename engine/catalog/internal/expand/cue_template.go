@@ -8,8 +8,8 @@ import (
 	"text/template"
 	"text/template/parse"
 
-	"gyrum.ai/engine/internal/manifest/placeholder"
-	"gyrum.ai/engine/internal/manifest/schema"
+	"gyrum.ai/internal/manifest/placeholder"
+	"gyrum.ai/internal/manifest/schema"
 )
 
 // filterMark surrounds each part of a rewritten template's output that still needs its filter. No value contains NUL.

@@ -4,8 +4,8 @@ import (
 	"strconv"
 	"strings"
 
-	"gyrum.ai/engine/internal/manifest/document"
-	"gyrum.ai/internal/lazy"
+	"gyrum.ai/internal/manifest/document"
+	"gyrum.ai/internal/util/lazy"
 )
 
 // escapeText doubles the dollar signs that would begin a placeholder, or would escape the one that follows the text.

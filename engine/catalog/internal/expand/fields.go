@@ -6,10 +6,10 @@ import (
 	"strconv"
 	"strings"
 
-	"gyrum.ai/engine/catalog/internal/validate"
-	"gyrum.ai/engine/internal/manifest/document"
-	"gyrum.ai/engine/internal/manifest/placeholder"
-	"gyrum.ai/engine/internal/manifest/schema"
+	"gyrum.ai/internal/manifest/document"
+	"gyrum.ai/internal/manifest/placeholder"
+	"gyrum.ai/internal/manifest/schema"
+	"gyrum.ai/internal/manifest/validate"
 )
 
 // resource compiles a resource, and checks its fields that have no placeholder.

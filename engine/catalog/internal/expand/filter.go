@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/internal/manifest/placeholder"
+	"gyrum.ai/internal/manifest/placeholder"
 )
 
 // filterSlug makes a name or an id of any text. Secrets do not have it.

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/internal/manifest/schema"
-	"gyrum.ai/internal/lazy"
+	"gyrum.ai/internal/manifest/schema"
+	"gyrum.ai/internal/util/lazy"
 )
 
 // The scopes of a reference.

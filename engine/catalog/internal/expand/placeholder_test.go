@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/engine/internal/manifest/placeholder"
-	"gyrum.ai/internal/seed"
-	"gyrum.ai/internal/tool"
+	"gyrum.ai/internal/manifest/placeholder"
+	"gyrum.ai/internal/util/seed"
+	"gyrum.ai/internal/util/tool"
 )
 
 // Whatever parses can be written again and means the same, and no text stops the shell scanner.

@@ -5,9 +5,9 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/catalog/internal/reverse"
-	"gyrum.ai/engine/internal/manifest/document"
-	"gyrum.ai/engine/internal/manifest/placeholder"
-	"gyrum.ai/engine/internal/manifest/schema"
+	"gyrum.ai/internal/manifest/document"
+	"gyrum.ai/internal/manifest/placeholder"
+	"gyrum.ai/internal/manifest/schema"
 )
 
 // Provenance describes where a field of a rendered resource comes from. It is empty for a field that the role writes out or omits.

@@ -8,8 +8,8 @@ import (
 	"text/template/parse"
 
 	"gyrum.ai/engine/catalog/internal/reverse"
-	"gyrum.ai/engine/internal/manifest/document"
-	"gyrum.ai/engine/internal/manifest/schema"
+	"gyrum.ai/internal/manifest/document"
+	"gyrum.ai/internal/manifest/schema"
 )
 
 // listsOf returns the lists among some values whose names occur in a template.

@@ -8,8 +8,8 @@ import (
 	"text/template/parse"
 
 	"gyrum.ai/engine/catalog/internal/reverse"
-	"gyrum.ai/engine/internal/manifest/schema"
-	"gyrum.ai/internal/lazy"
+	"gyrum.ai/internal/manifest/schema"
+	"gyrum.ai/internal/util/lazy"
 )
 
 // tracer is the output of a template that records which node printed what. It learns where the execution is from marks, which are

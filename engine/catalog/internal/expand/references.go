@@ -5,9 +5,9 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/catalog/internal/layers"
-	"gyrum.ai/engine/internal/manifest/document"
-	"gyrum.ai/engine/internal/manifest/schema"
-	"gyrum.ai/internal/lazy"
+	"gyrum.ai/internal/manifest/document"
+	"gyrum.ai/internal/manifest/schema"
+	"gyrum.ai/internal/util/lazy"
 )
 
 // This file expands the references to the host that stand in values and in defaults.

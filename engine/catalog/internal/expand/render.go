@@ -9,9 +9,9 @@ import (
 	"gyrum.ai/engine/catalog/evaluate"
 	"gyrum.ai/engine/catalog/internal/inventory"
 	"gyrum.ai/engine/catalog/internal/layers"
-	"gyrum.ai/engine/catalog/internal/validate"
-	"gyrum.ai/engine/internal/manifest/document"
-	"gyrum.ai/engine/internal/manifest/schema"
+	"gyrum.ai/internal/manifest/document"
+	"gyrum.ai/internal/manifest/schema"
+	"gyrum.ai/internal/manifest/validate"
 )
 
 // The limits for one role on one host. A step is an entry of a loop, a value in the manifest, or an action or a text of a template.

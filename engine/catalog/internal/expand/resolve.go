@@ -8,8 +8,8 @@ import (
 
 	"gyrum.ai/engine/catalog/evaluate"
 	"gyrum.ai/engine/catalog/internal/layers"
-	"gyrum.ai/engine/internal/manifest/document"
-	"gyrum.ai/engine/internal/manifest/schema"
+	"gyrum.ai/internal/manifest/document"
+	"gyrum.ai/internal/manifest/schema"
 )
 
 // unsetMark is the text of an optional value that nobody has set. It tells that value from an empty one, which is an error to use.

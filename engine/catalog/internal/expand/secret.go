@@ -3,7 +3,7 @@ package expand
 import (
 	"strings"
 
-	"gyrum.ai/internal/lazy"
+	"gyrum.ai/internal/util/lazy"
 )
 
 // The host expands ${secret:NAME} later, so a value must neither form such a placeholder nor escape one. markSecrets marks those of

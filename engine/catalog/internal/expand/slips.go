@@ -6,10 +6,10 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/catalog/internal/manifest"
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/manifest/document"
-	"gyrum.ai/engine/internal/manifest/schema"
-	"gyrum.ai/internal/lazy"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/manifest/document"
+	"gyrum.ai/internal/manifest/schema"
+	"gyrum.ai/internal/util/lazy"
 )
 
 // slip returns the warning about a condition or a template that is valid, but does not do what it seems to do.

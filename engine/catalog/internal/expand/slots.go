@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strconv"
 
-	"gyrum.ai/engine/internal/manifest/schema"
+	"gyrum.ai/internal/manifest/schema"
 )
 
 // slot stands for a value of a role, or for a list or a mapping that the role builds of values. The slots of values form a tree, which

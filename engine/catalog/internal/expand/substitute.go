@@ -6,10 +6,10 @@ import (
 	"strconv"
 	"strings"
 
-	"gyrum.ai/engine/internal/manifest/document"
-	"gyrum.ai/engine/internal/manifest/placeholder"
-	"gyrum.ai/engine/internal/manifest/schema"
-	"gyrum.ai/internal/tool"
+	"gyrum.ai/internal/manifest/document"
+	"gyrum.ai/internal/manifest/placeholder"
+	"gyrum.ai/internal/manifest/schema"
+	"gyrum.ai/internal/util/tool"
 )
 
 // expand renders an expression into new nodes at its position, and appends what it has substituted to uses, which may be nil.

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"text/template"
 
-	"gyrum.ai/engine/internal/manifest/document"
-	"gyrum.ai/engine/internal/manifest/schema"
+	"gyrum.ai/internal/manifest/document"
+	"gyrum.ai/internal/manifest/schema"
 )
 
 const (

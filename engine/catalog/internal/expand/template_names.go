@@ -6,8 +6,8 @@ import (
 	"strings"
 	"text/template/parse"
 
-	"gyrum.ai/engine/internal/manifest/document"
-	"gyrum.ai/engine/internal/manifest/schema"
+	"gyrum.ai/internal/manifest/document"
+	"gyrum.ai/internal/manifest/schema"
 )
 
 // checkNames reports the values in a part of a template that the role does not declare, also in a branch that no host takes. atRoot is

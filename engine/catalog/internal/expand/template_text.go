@@ -10,7 +10,7 @@ import (
 	"strings"
 	"text/template"
 
-	"gyrum.ai/engine/internal/manifest/document"
+	"gyrum.ai/internal/manifest/document"
 )
 
 // textFunctions are the names of the functions for texts. Each takes the text last, so that it can be piped to them.

@@ -7,8 +7,8 @@ import (
 
 	"gyrum.ai/engine/catalog/evaluate"
 	"gyrum.ai/engine/catalog/internal/layers"
-	"gyrum.ai/engine/internal/manifest/document"
-	"gyrum.ai/engine/internal/manifest/schema"
+	"gyrum.ai/internal/manifest/document"
+	"gyrum.ai/internal/manifest/schema"
 )
 
 // Traced is a resource with some of its fields, and the values that these are made of.

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/catalog/internal/manifest"
-	"gyrum.ai/engine/internal/manifest/document"
+	"gyrum.ai/internal/manifest/document"
 )
 
 // noteHostTests records the comparisons of one when with the name or the labels of a host. Those

@@ -6,10 +6,10 @@ import (
 
 	"gyrum.ai/engine/catalog/internal/layers"
 	"gyrum.ai/engine/catalog/internal/manifest"
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/manifest/document"
-	"gyrum.ai/engine/internal/manifest/schema"
-	"gyrum.ai/internal/lazy"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/manifest/document"
+	"gyrum.ai/internal/manifest/schema"
+	"gyrum.ai/internal/util/lazy"
 )
 
 // meantReference matches what begins like a reference to the host, unlike the ${host.name} and

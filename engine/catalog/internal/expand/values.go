@@ -10,9 +10,9 @@ import (
 
 	"gyrum.ai/engine/catalog/evaluate"
 	"gyrum.ai/engine/catalog/internal/layers"
-	"gyrum.ai/engine/catalog/internal/validate"
-	"gyrum.ai/engine/internal/manifest/document"
-	"gyrum.ai/engine/internal/manifest/schema"
+	"gyrum.ai/internal/manifest/document"
+	"gyrum.ai/internal/manifest/schema"
+	"gyrum.ai/internal/manifest/validate"
 )
 
 // anyName is the key under which a mapping declares all entries that it does not name.

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"gyrum.ai/engine/catalog/internal/manifest"
-	"gyrum.ai/engine/internal/manifest/declares"
-	"gyrum.ai/internal/crontab"
+	"gyrum.ai/internal/format/crontab"
+	"gyrum.ai/internal/manifest/declares"
 )
 
 // jobs reports the mistakes in the cron jobs that a resource declares, each at its first line.

@@ -10,7 +10,7 @@ import (
 	"gyrum.ai/engine/catalog/internal/expand"
 	"gyrum.ai/engine/catalog/internal/manifest"
 	"gyrum.ai/engine/catalog/internal/tree"
-	"gyrum.ai/internal/lazy"
+	"gyrum.ai/internal/util/lazy"
 )
 
 // orLiteral ends the hint about text that may be meant literally.

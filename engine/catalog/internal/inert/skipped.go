@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/catalog/internal/manifest"
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/manifest/declares"
-	"gyrum.ai/internal/lazy"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/manifest/declares"
+	"gyrum.ai/internal/util/lazy"
 )
 
 // reader is a program that reads the files in a folder and silently skips those with other names.

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"sync"
 
-	"gyrum.ai/engine/internal/manifest/document"
+	"gyrum.ai/internal/manifest/document"
 )
 
 // Host is a host record. Its JSON form is all that the roles of other hosts can read of it.

@@ -3,7 +3,7 @@ package inventory
 import (
 	"sync"
 
-	"gyrum.ai/engine/internal/manifest/schema"
+	"gyrum.ai/internal/manifest/schema"
 )
 
 // Readable defines the fields of a host record that a role can read.

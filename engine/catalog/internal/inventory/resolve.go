@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/catalog/evaluate"
-	"gyrum.ai/engine/internal/manifest/document"
-	"gyrum.ai/engine/internal/manifest/schema"
+	"gyrum.ai/internal/manifest/document"
+	"gyrum.ai/internal/manifest/schema"
 )
 
 // Resolve returns the match of each selection of a role, and adds to r what is wrong with them. roles are those of the catalog.

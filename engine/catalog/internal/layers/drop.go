@@ -3,8 +3,8 @@ package layers
 import (
 	"slices"
 
-	"gyrum.ai/engine/internal/manifest/document"
-	"gyrum.ai/engine/internal/manifest/schema"
+	"gyrum.ai/internal/manifest/document"
+	"gyrum.ai/internal/manifest/schema"
 )
 
 // Miss is a name that Drop did not find.

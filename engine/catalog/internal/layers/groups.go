@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"slices"
 
-	"gyrum.ai/engine/internal/manifest/document"
-	"gyrum.ai/engine/internal/manifest/schema"
+	"gyrum.ai/internal/manifest/document"
+	"gyrum.ai/internal/manifest/schema"
 )
 
 // Where has the labels by which a group selects hosts.

@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/catalog/evaluate"
-	"gyrum.ai/engine/internal/manifest/document"
-	"gyrum.ai/engine/internal/manifest/schema"
-	"gyrum.ai/internal/lazy"
+	"gyrum.ai/internal/manifest/document"
+	"gyrum.ai/internal/manifest/schema"
+	"gyrum.ai/internal/util/lazy"
 )
 
 // thousands matches a number such as 1_000_000, whose separators are only for the reader.

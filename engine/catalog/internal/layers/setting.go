@@ -7,10 +7,10 @@ import (
 	"slices"
 	"strconv"
 
-	"gyrum.ai/engine/catalog/internal/validate"
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/manifest/document"
-	"gyrum.ai/engine/internal/manifest/schema"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/manifest/document"
+	"gyrum.ai/internal/manifest/schema"
+	"gyrum.ai/internal/manifest/validate"
 )
 
 // Setting is a value for a role, or a mapping of such values, with the layer and the file that set it.

@@ -2,9 +2,9 @@ package layers
 
 import (
 	"gyrum.ai/engine/catalog/evaluate"
-	"gyrum.ai/engine/catalog/internal/validate"
-	"gyrum.ai/engine/internal/manifest/document"
-	"gyrum.ai/engine/internal/manifest/schema"
+	"gyrum.ai/internal/manifest/document"
+	"gyrum.ai/internal/manifest/schema"
+	"gyrum.ai/internal/manifest/validate"
 )
 
 // Normalized returns a copy of the values that one layer sets for a role, converted to the types that the role wants. Without a

@@ -5,8 +5,8 @@ import (
 	"path"
 	"strings"
 
-	"gyrum.ai/engine/internal/manifest/document"
-	"gyrum.ai/engine/internal/manifest/schema"
+	"gyrum.ai/internal/manifest/document"
+	"gyrum.ai/internal/manifest/schema"
 )
 
 // checkBackups reports the paths and patterns of the field backups that could match nothing.

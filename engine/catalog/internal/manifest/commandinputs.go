@@ -3,7 +3,7 @@ package manifest
 import (
 	"strings"
 
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/drift"
 )
 
 // runsAlways reports whether a resource is a command that every apply runs. No pattern of inputs matches it.

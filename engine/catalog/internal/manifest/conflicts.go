@@ -10,10 +10,10 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/manifest/document"
-	"gyrum.ai/engine/internal/manifest/implied"
-	"gyrum.ai/engine/internal/manifest/schema"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/manifest/document"
+	"gyrum.ai/internal/manifest/implied"
+	"gyrum.ai/internal/manifest/schema"
 )
 
 // CheckConflicts checks R7 across the roles of one host. named has the place where the host's record names each role.

@@ -8,14 +8,14 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/catalog/internal/tree"
-	"gyrum.ai/engine/catalog/internal/validate"
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/engine/internal/backend/livestate"
-	"gyrum.ai/engine/internal/manifest/document"
-	"gyrum.ai/engine/internal/manifest/keep"
-	"gyrum.ai/engine/internal/manifest/schema"
-	"gyrum.ai/internal/lazy"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/manifest/document"
+	"gyrum.ai/internal/manifest/keep"
+	"gyrum.ai/internal/manifest/schema"
+	"gyrum.ai/internal/manifest/validate"
+	"gyrum.ai/internal/system/livestate"
+	"gyrum.ai/internal/util/canonical"
+	"gyrum.ai/internal/util/lazy"
 )
 
 // MaxInline is the maximum size of a content that a declared record shows in full, in bytes.

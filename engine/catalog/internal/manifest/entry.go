@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/engine/internal/format/keyed"
-	"gyrum.ai/engine/internal/manifest/document"
-	"gyrum.ai/engine/internal/manifest/schema"
+	"gyrum.ai/internal/format/keyed"
+	"gyrum.ai/internal/manifest/document"
+	"gyrum.ai/internal/manifest/schema"
+	"gyrum.ai/internal/util/canonical"
 )
 
 // partNames returns the strings in some fields, each of which is missing, a string or a list.

@@ -1,10 +1,10 @@
 package manifest
 
 import (
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/backend/nftables"
-	"gyrum.ai/engine/internal/backend/ufw"
-	"gyrum.ai/engine/internal/manifest/document"
+	"gyrum.ai/internal/backend/nftables"
+	"gyrum.ai/internal/backend/ufw"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/manifest/document"
 )
 
 // firewall reports the errors in firewall rules that a regular expression cannot find.

@@ -12,12 +12,12 @@ import (
 	"strings"
 	"sync"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/drift/canonical"
-	"gyrum.ai/engine/internal/backend/livekind"
-	"gyrum.ai/engine/internal/manifest/declares"
-	"gyrum.ai/engine/internal/manifest/document"
-	"gyrum.ai/engine/internal/manifest/schema"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/manifest/declares"
+	"gyrum.ai/internal/manifest/document"
+	"gyrum.ai/internal/manifest/schema"
+	"gyrum.ai/internal/record/livekind"
+	"gyrum.ai/internal/util/canonical"
 )
 
 // inputFields are the fields that list resources, or patterns of them, whose change matters to the resource itself.

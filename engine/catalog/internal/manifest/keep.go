@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"slices"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/manifest/document"
-	"gyrum.ai/engine/internal/manifest/keep"
-	"gyrum.ai/engine/internal/manifest/schema"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/manifest/document"
+	"gyrum.ai/internal/manifest/keep"
+	"gyrum.ai/internal/manifest/schema"
 )
 
 // allowsKeep reports whether a type accepts keep for mode, owner and group. The declared record omits such a field.

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/manifest/document"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/manifest/document"
 )
 
 // placed is a resource with a path, prepared for the rules about lines.

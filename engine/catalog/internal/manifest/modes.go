@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"path"
 
-	"gyrum.ai/engine/internal/backend/livestate"
-	"gyrum.ai/engine/internal/effect/permissions"
-	"gyrum.ai/engine/internal/manifest/document"
+	"gyrum.ai/internal/effect/permissions"
+	"gyrum.ai/internal/manifest/document"
+	"gyrum.ai/internal/system/livestate"
 )
 
 // contradictedModes checks R7 for ACLs. The mask is the group's digit of the mode, so each apply would undo one of two that differ.

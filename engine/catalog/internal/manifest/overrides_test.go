@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"gyrum.ai/engine/catalog/testdata/fixture"
-	"gyrum.ai/engine/drift/canonical"
+	"gyrum.ai/internal/util/canonical"
 )
 
 func TestOneFileOfASourceHasItsOwnMode(t *testing.T) {

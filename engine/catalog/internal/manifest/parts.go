@@ -1,6 +1,6 @@
 package manifest
 
-import "gyrum.ai/engine/drift"
+import "gyrum.ai/internal/drift"
 
 // wholeFileID returns the id by which inputs can name all parts of the file that a line or a setting is in, and "" for other resources.
 func wholeFileID(r *drift.Resource) string {

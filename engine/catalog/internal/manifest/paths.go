@@ -7,11 +7,11 @@ import (
 	"strconv"
 	"strings"
 
-	"gyrum.ai/engine/catalog/internal/validate"
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/manifest/document"
-	"gyrum.ai/engine/internal/manifest/reserved"
-	"gyrum.ai/engine/internal/manifest/schema"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/manifest/document"
+	"gyrum.ai/internal/manifest/schema"
+	"gyrum.ai/internal/manifest/validate"
+	"gyrum.ai/internal/system/reserved"
 )
 
 // places checks every path that a resource names, in whatever field. None may lead into gyrum's own folders. What the

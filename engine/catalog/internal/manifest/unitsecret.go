@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/manifest/placeholder"
-	"gyrum.ai/engine/internal/systemdpath"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/format/systemdpath"
+	"gyrum.ai/internal/manifest/placeholder"
 )
 
 // unitSecret finds a secret among the settings of a unit. The manager shows those to every user, whatever the mode of the file.

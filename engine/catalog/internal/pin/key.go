@@ -10,7 +10,7 @@ import (
 	"os"
 
 	"gyrum.ai/engine/catalog/internal/tree"
-	"gyrum.ai/engine/internal/format/aptsource"
+	"gyrum.ai/internal/format/aptsource"
 )
 
 // resolveKey is resolve for an apt key, which is also saved in the catalog. Only an update replaces a key that the catalog trusts.

@@ -5,7 +5,7 @@ import (
 	"os"
 
 	roles "gyrum.ai/engine/catalog/internal/manifest"
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/drift"
 )
 
 // Lock is SourcesFile, for comparisons without a network.

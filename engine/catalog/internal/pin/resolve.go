@@ -11,7 +11,7 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/internal/backend/fetch"
+	"gyrum.ai/internal/system/fetch"
 )
 
 type kind int

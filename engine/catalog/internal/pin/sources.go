@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/catalog/internal/tree"
-	"gyrum.ai/engine/internal/manifest/document"
+	"gyrum.ai/internal/manifest/document"
 )
 
 // SourcesFile is the file of the catalog that records what each pin was resolved from.

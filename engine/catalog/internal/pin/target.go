@@ -11,7 +11,7 @@ import (
 	"gyrum.ai/engine/catalog/evaluate"
 	"gyrum.ai/engine/catalog/internal/expand"
 	"gyrum.ai/engine/catalog/internal/tree"
-	"gyrum.ai/internal/lazy"
+	"gyrum.ai/internal/util/lazy"
 )
 
 var (

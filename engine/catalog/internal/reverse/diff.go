@@ -5,7 +5,7 @@ import (
 	"strings"
 	"unicode"
 
-	"gyrum.ai/internal/linediff"
+	"gyrum.ai/internal/util/linediff"
 )
 
 // maxPairs limits the comparisons that pair the removed lines of a hunk with similar added ones. A larger hunk stays in one piece.

@@ -6,9 +6,9 @@ import (
 	"strconv"
 	"strings"
 
-	"gyrum.ai/engine/internal/manifest/document"
-	"gyrum.ai/engine/internal/manifest/schema"
-	"gyrum.ai/internal/lazy"
+	"gyrum.ai/internal/manifest/document"
+	"gyrum.ai/internal/manifest/schema"
+	"gyrum.ai/internal/util/lazy"
 )
 
 // List is a list among the values that a text may print.

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/internal/manifest/document"
+	"gyrum.ai/internal/manifest/document"
 )
 
 // Text is a rendered text with the origin of each byte.

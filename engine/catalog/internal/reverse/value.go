@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/internal/manifest/document"
-	"gyrum.ai/engine/internal/manifest/placeholder"
-	"gyrum.ai/engine/internal/manifest/schema"
+	"gyrum.ai/internal/manifest/document"
+	"gyrum.ai/internal/manifest/placeholder"
+	"gyrum.ai/internal/manifest/schema"
 )
 
 // Value is a value of a role that a host can set.

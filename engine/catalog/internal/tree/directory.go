@@ -17,7 +17,7 @@ import (
 	"sync"
 	"syscall"
 
-	"gyrum.ai/engine/internal/manifest/document"
+	"gyrum.ai/internal/manifest/document"
 )
 
 // The names of the folders and files of a catalog.

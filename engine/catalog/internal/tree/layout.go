@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/internal/manifest/document"
-	"gyrum.ai/internal/lazy"
+	"gyrum.ai/internal/manifest/document"
+	"gyrum.ai/internal/util/lazy"
 )
 
 // Stem returns a path without its extension.

@@ -14,8 +14,8 @@ import (
 	"strings"
 	"syscall"
 
-	"gyrum.ai/engine/drift"
-	"gyrum.ai/engine/internal/manifest/placeholder"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/manifest/placeholder"
 )
 
 // Sources reads the files folder of one role.

@@ -10,7 +10,7 @@ import (
 
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/catalog/testdata/fixture"
-	"gyrum.ai/engine/drift"
+	"gyrum.ai/internal/drift"
 )
 
 func withSource(t *testing.T, source string) string {

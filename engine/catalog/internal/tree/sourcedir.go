@@ -11,7 +11,7 @@ import (
 	"strings"
 	"syscall"
 
-	"gyrum.ai/internal/lazy"
+	"gyrum.ai/internal/util/lazy"
 )
 
 // NoSource matches what git, editors and macOS leave in a folder: .gitkeep, .DS_Store, backups, locks and swap files. nginx and others would read them.

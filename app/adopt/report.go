@@ -1,0 +1,83 @@
+package adopt
+
+import (
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+
+	"gyrum.ai/app/discover"
+	"gyrum.ai/app/ui/text"
+)
+
+// Share records that a new role was not written, because the record names an existing one that
+// some other hosts have.
+func (result *Result) Share(role, existing string, hosts []string) {
+	if result.Shared == nil {
+		result.Shared = map[string][]string{}
+	}
+	result.Shared[existing] = hosts
+
+	isOfRole := func(name string) bool {
+		return name == "host-roles/"+role+".yaml" || strings.HasPrefix(name, "host-roles/"+role+"/")
+	}
+	result.Written = slices.DeleteFunc(result.Written, isOfRole)
+}
+
+// Print writes the report. command is how the user adopts more, such as "gyrum ssh adopt web-1".
+func (result *Result) Print(w io.Writer, command string) {
+	for _, name := range result.Written {
+		fmt.Fprintln(w, "wrote", name)
+	}
+	for _, role := range slices.Sorted(maps.Keys(result.Shared)) {
+		fmt.Fprintf(w, "shares the equal role %s with %s, so an edit of it now reaches this host too\n",
+			role, strings.Join(result.Shared[role], ", "))
+	}
+	for _, name := range result.Secrets {
+		fmt.Fprintln(w, "stored the secret", name)
+	}
+	if len(result.Kept) > 0 {
+		fmt.Fprintln(w, "left these roles as they are, because they exist:", strings.Join(result.Kept, ", "))
+	}
+	for _, note := range mergeNotes(result.Notes) {
+		fmt.Fprintln(w, "note:", text.Clean(note))
+	}
+	if len(result.MachineSpecific) > 0 {
+		fmt.Fprintln(w, "note: another host would get this machine's address or name in",
+			text.Clean(strings.Join(result.MachineSpecific, ", ")))
+	}
+
+	isAmongSteps := func(o discover.Omission) bool { return slices.Contains(result.Kept, o.Role) }
+	Print(w, slices.DeleteFunc(slices.Clone(result.Omitted), isAmongSteps), command)
+	for _, line := range result.Pending {
+		fmt.Fprintln(w, "drift until the first apply:", text.Clean(line))
+	}
+	for _, line := range result.Problems {
+		fmt.Fprintln(w, "problem:", text.Clean(line))
+	}
+	PrintDiffering(w, result.Differing, command)
+
+	hasNewRoles := len(result.Written)+len(result.Shared) > 0
+	switch {
+	case !hasNewRoles && len(result.Kept) > 0:
+		fmt.Fprintln(w, "no role was changed, but the existing roles lack resources that adopt would add")
+	case !hasNewRoles:
+		fmt.Fprintln(w, "nothing was written: the manifests of this host declare everything that adopt would add")
+	case len(result.Drift) == 0 && len(result.Differing) > 0:
+		fmt.Fprintln(w, "checked: the new resources match this machine, but it is not in sync, because of the differences above")
+	case len(result.Drift) == 0 && len(result.Problems) > 0:
+		fmt.Fprintln(w, "checked: the new roles match this machine, but it has the problems above")
+	case len(result.Drift) == 0 && len(result.Pending) > 0:
+		fmt.Fprintln(w, "checked: otherwise, this machine is in sync with the new roles")
+	case len(result.Drift) == 0:
+		fmt.Fprintln(w, "checked: this machine is in sync with the new roles")
+	default:
+		fmt.Fprintln(w, "checked: this machine is not in sync with the new roles:")
+		for _, line := range result.Drift {
+			fmt.Fprintln(w, "  "+text.Clean(line))
+		}
+	}
+	printEncrypted(w, result.Encrypted)
+	result.printSteps(w, command)
+}

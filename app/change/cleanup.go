@@ -1,0 +1,98 @@
+package change
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"gyrum.ai/app/change/local"
+	"gyrum.ai/app/ui/exit"
+	"gyrum.ai/engine/catalog"
+	"gyrum.ai/engine/host"
+	"gyrum.ai/engine/journal"
+	"gyrum.ai/engine/undo"
+	"gyrum.ai/internal/drift"
+)
+
+func (r *run) cleanup(ctx context.Context) error {
+	if err := r.state.Applying(); err != nil { // what the journal says about that run's resources is not final
+		return exit.With(drift.ExitLocked, err)
+	}
+	dir, err := r.workDir()
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	result, applied, err := r.writeCleanup(ctx, dir)
+	if err != nil {
+		return err
+	}
+	if r.Confirmer.Via != ViaSSH || r.ConfirmPlan == "" { // otherwise the controller has shown them with the plan
+		r.Observer.List("Somebody changed these, so they stay until you remove them or declare them absent:", result.Changed)
+		r.Observer.List("These are in use, so they stay:", result.InUse)
+		r.Observer.List("gyrum never removes these:", result.Never)
+		r.Observer.List("These cannot be removed:", result.Impossible)
+	}
+	forget := func() {
+		if !r.DryRun {
+			r.logError(applied.Forget(result))
+		}
+	}
+	if result.Resources == 0 {
+		r.Observer.Note("there is nothing to clean up")
+		forget()
+		return r.idle(ctx, r.partial(dir, result.Host))
+	}
+	if err := r.apply(ctx, r.partial(dir, result.Host)); err != nil {
+		return err
+	}
+	forget()
+	return nil
+}
+
+// writeCleanup writes the catalog that the cleanup applies. It closes the engine that compares the journal with the manifests: a file system
+// cannot be unmounted while one of its directories is open.
+func (r *run) writeCleanup(ctx context.Context, dir string) (*undo.Cleanup, undo.Applied, error) {
+	e, err := r.open(ctx, r.Config)
+	if err != nil {
+		return nil, undo.Applied{}, err
+	}
+	defer e.Close()
+	r.Origin.Catalog = e.HostPlan().CatalogID()
+	logs, err := r.applies()
+	if err == nil {
+		err = undo.CopyTypes(dir, r.Config.Catalog, logs...)
+	}
+	if err != nil {
+		return nil, undo.Applied{}, err
+	}
+	hasContent, done := host.ContentTest(r.files(), r.Config.StateDir)
+	defer done()
+	applied := e.Applied() // it keeps the types after the engine is closed
+	result, err := applied.WriteCleanup(dir, e.Target().Host, logs, e.Target().Resources, e.Declared(), hasContent)
+	if err == nil { // the journal records the commit that has dropped the resources
+		err = os.WriteFile(filepath.Join(dir, catalog.RevisionFile), []byte(e.Catalog().Revision), 0o600)
+	}
+	return result, applied, err
+}
+
+// applies reads all recorded applies, the oldest first.
+func (r *run) applies() ([]*journal.Log, error) {
+	runs, err := journal.List(local.FS(), r.Config.StateDir)
+	if err != nil {
+		return nil, local.Hint(err)
+	}
+	var logs []*journal.Log
+	for _, s := range runs {
+		if !hasExecuted(s) {
+			continue
+		}
+		log, err := journal.Read(local.FS(), r.Config.StateDir, s.RunID)
+		if err != nil {
+			return nil, fmt.Errorf("run %s: %w", s.RunID, err)
+		}
+		logs = append(logs, log)
+	}
+	return logs, nil
+}

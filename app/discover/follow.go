@@ -1,0 +1,258 @@
+package discover
+
+import (
+	"io/fs"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"gyrum.ai/app/discover/sysfiles"
+	"gyrum.ai/internal/system/reserved"
+	"gyrum.ai/internal/util/lazy"
+	"gyrum.ai/internal/util/subpath"
+)
+
+// maxTree is the largest number of files that are adopted from a web root or an application's directory.
+const maxTree = 200
+
+var (
+	// namedPath matches an absolute path, and the directive before it if that names a web root or an application's directory.
+	namedPath = lazy.Regexp(`(?:((?:\broot(?:\s+\*)?|\balias|\bDocumentRoot|\bAlias\s+\S+)\s+"?|\bWorkingDirectory=-?)|^|[\s="'(:<>,]-?)(/[\w.@+/-]+)`)
+	// volatile paths do not survive a reboot.
+	volatile = lazy.Regexp(`^/(proc|sys|dev|run|tmp|var/(run|lock|tmp))(/|$)`)
+	// stateDirectory matches the places where programs keep data.
+	stateDirectory = lazy.Regexp(`^/var/(lib|log|cache|spool|mail|backups)(/|$)`)
+	// dataName matches the directories of an application that it writes to, or that a build creates.
+	dataName = lazy.Regexp(`(?i)^(\..*|uploads?|files|cache|te?mp|logs?|data|db|state|var|storage|sessions?|media|backups?|node_modules|vendor|v?env|__pycache__)$`)
+	// Only files with these names are adopted outside /etc and /usr/local. An apply would overwrite data with an old copy.
+	configurationName = lazy.Regexp(`(?i)(\.(conf|cfg|cnf|ini|ya?ml|toml|env|properties|pem|crt|cer|key|pub|gpg|asc|sh|py|pl|rb|php|lua|[mc]?js|html?|css|tmpl|j2)|htpasswd|htaccess|pgpass|(config|settings|package)\.json|requirements\.txt)$`)
+	webName           = lazy.Regexp(`(?i)\.(txt|xml|json|webmanifest|map|ico|svg|png|jpe?g|gif|webp|avif|woff2?|ttf|pdf|wasm)$`)
+	// script matches a program that may load modules from its own directory.
+	script = lazy.Regexp(`^/(opt|srv)/.+/[^/]+\.(py|pl|rb|php|[mc]?js)$`)
+	// unattached matches files that belong to whichever application names them.
+	unattached = lazy.Regexp(`^/etc/(ssl|pki)/|/keyrings/`)
+)
+
+// files puts each file into the role that it belongs to, and then adds what the files name. A file without an application goes to the
+// first role that names it.
+func (p *proposal) files(files []*file) {
+	for _, f := range files {
+		switch {
+		case slices.Contains(p.known.Paths, f.path), len(p.composed) > 0 && p.declares(f.path):
+		case unattached().MatchString(f.path) || p.roleOf(f).Name == roleSystem:
+			p.loose[f.path] = f
+		default:
+			p.roleOf(f).addFile(p.m, f)
+		}
+	}
+	p.followAll()
+	if of := p.m.ownerOf("/var/www/html"); of != nil && !of.base { // the packages' default site serves it
+		p.follow(p.ofPackage(of), &file{raw: []byte("root /var/www/html")})
+	}
+	for _, last := range []bool{false, true} { // first those that may name others
+		for _, path := range slices.Sorted(maps.Keys(p.loose)) {
+			if f := p.loose[path]; f != nil && last == (unattached().MatchString(path) || subpath.Within(path, "/usr/local")) {
+				delete(p.loose, path)
+				p.roleOf(f).addFile(p.m, f)
+				p.followAll()
+			}
+		}
+	}
+}
+
+// followAll follows the files that were added since the last call, first those of roles with their own units.
+func (p *proposal) followAll() {
+	for _, name := range slices.Concat(slices.Sorted(maps.Keys(p.units)), slices.Sorted(maps.Keys(p.roles))) {
+		for r := p.roles[name]; r.followed < len(r.added); {
+			r.followed++
+			p.follow(r, r.added[r.followed-1])
+		}
+	}
+	if slices.ContainsFunc(p.sortedRoles(), func(r *Role) bool { return r.followed < len(r.added) }) { // a file has joined another role
+		p.followAll()
+	}
+}
+
+// follow adds what a file names: certificates, programs, directories and checkouts.
+func (p *proposal) follow(r *Role, from *file) {
+	if from.target != "" {
+		target := from.target
+		if !filepath.IsAbs(target) {
+			target = filepath.Join(filepath.Dir(from.path), target)
+		}
+		p.followPath(r, from, filepath.Clean(target), "")
+	}
+	if from.content || from.use != notOfProject || slices.Contains(from.raw, 0) {
+		return
+	}
+	for line := range strings.Lines(string(from.raw)) {
+		if line = strings.TrimSpace(line); line == "" || line[0] == ';' || line[0] == '#' && !strings.HasPrefix(line, "#!") {
+			continue
+		}
+		if strings.Contains(line, "snakeoil") {
+			r.needs = append(r.needs, "ssl-cert")
+		}
+		line = strings.ReplaceAll(line, "${APACHE_LOG_DIR}", "/var/log/apache2")
+		for _, found := range namedPath().FindAllStringSubmatch(strings.TrimPrefix(line, "#!"), -1) {
+			path := filepath.Clean(found[2])
+			p.followPath(p.programRole(r, from, path), from, path, found[1])
+		}
+	}
+}
+
+func (p *proposal) followPath(r *Role, from *file, path, directive string) {
+	if volatile().MatchString(path) || p.m.host.isForeign(path) || slices.Contains(p.m.host.Skip, path) {
+		return
+	}
+	if p.m.host.isReserved(path) { // this reads the path, which could block in a foreign file system
+		return
+	}
+	// A service does not read what only its cron job or its logrotate file names.
+	unread := from.unread || notRead().MatchString(from.path) && !strings.HasPrefix(from.path, "/etc/systemd/")
+	p.followLeftovers(r, path, unread)
+	if f := p.loose[path]; f != nil {
+		delete(p.loose, path)
+		f.unread = unread
+		r.addFile(p.m, f)
+		return
+	}
+	if real := p.m.resolved(path); real != path && !subpath.Within(path, "/etc") && !subpath.Within(path, "/usr") && !inUsr().MatchString(path) {
+		p.addLinksTo(r, path, unread)
+		p.followPath(r, from, real, directive)
+		return
+	}
+	if dir := p.m.checkoutOf(path); dir != "" {
+		repo := p.checkout(r, dir)
+		if r.after = append(r.after, repo.role); repo.State == nil || p.tracked(path) != nil {
+			return
+		}
+	}
+	if p.owner(path) != nil {
+		r.named = append(r.named, path)
+	}
+	writer := p.m.ownerOf(path)
+	isLogOfPackage := subpath.Within(path, "/var/log") && writer != nil && !writer.base
+	if isLogOfPackage && !unread { // it may exist only once that service has been configured
+		r.after = append(r.after, p.ofPackage(writer))
+	}
+	if subpath.Within(path, "/etc") || subpath.Within(path, "/usr/local") { // changedFiles has seen their edited files
+		p.followInstalled(r, path)
+		if info, err := p.m.stat(path); err == nil && info.IsDir() && !generated(path+"/x") {
+			r.directories = append(r.directories, path)
+			for _, name := range slices.Sorted(maps.Keys(p.loose)) {
+				if subpath.Within(name, path) && !p.m.brought(path) {
+					p.followPath(r, from, name, "")
+				}
+			}
+		}
+		return
+	}
+	info, err := p.m.stat(path)
+	if err == nil && info.IsDir() {
+		r.directories = append(r.directories, path)
+		if directive != "" && !standard().MatchString(path) && !stateDirectory().MatchString(path) && !p.m.isHome(path) && !dataName().MatchString(filepath.Base(path)) {
+			p.addTree(r, path, !strings.HasPrefix(directive, "Working"))
+		}
+		return
+	}
+	r.directories = append(r.directories, filepath.Dir(path))
+	if f := p.adoptable(path, false); f != nil && (!stateDirectory().MatchString(path) || f.target != "") {
+		f.unread = unread
+		r.addFile(p.m, f)
+		if dir := filepath.Dir(path); subpath.Within(from.path, "/etc/systemd/system") && script().MatchString(path) && !p.m.isHome(dir) && !dataName().MatchString(filepath.Base(dir)) {
+			p.addTree(r, dir, false)
+		}
+	}
+}
+
+// addLinksTo adds the links on the way to a path, such as current, which points to a release.
+func (p *proposal) addLinksTo(r *Role, path string, unread bool) {
+	for link := path; link != "/"; link = filepath.Dir(link) {
+		if f := p.adoptable(link, false); f != nil && f.target != "" && p.m.resolved(filepath.Dir(link)) == filepath.Dir(link) {
+			f.unread = unread
+			r.addFile(p.m, f)
+		}
+	}
+}
+
+// resolved returns a path without links, or the path itself if it does not exist.
+func (h Host) resolved(path string) string {
+	real, err := filepath.EvalSymlinks(h.path(path))
+	if root := filepath.Clean(h.Root); err != nil || !subpath.Within(real, root) {
+		return path
+	}
+	return h.name(real)
+}
+
+// isReserved reports whether a path is in one of gyrum's directories, or leads there.
+func (h Host) isReserved(path string) bool {
+	return reserved.By(path, h.reserved) != "" || reserved.By(h.resolved(path), h.reserved) != ""
+}
+
+// withReserved returns the host with gyrum's directories, and the places to which they lead.
+func (h Host) withReserved() Host {
+	for _, dir := range reserved.Folders(h.StateDir) {
+		h.reserved = append(h.reserved, dir, h.resolved(dir))
+	}
+	return h
+}
+
+func (m *Machine) resolved(path string) string { return m.host.resolved(path) }
+
+// adoptable returns the file at a path if somebody put it there, it is not data, and nothing declares it.
+func (p *proposal) adoptable(path string, web bool) *file {
+	if len(p.m.ownersOf(path)) > 0 || sysfiles.Generated(path) || p.declares(path) || p.tracked(path) != nil || p.m.isWrittenByContainer(path) {
+		return nil
+	}
+	f := p.m.look(path)
+	if f == nil || f.tooLarge || p.m.installed.came(f.info) || p.m.madeByPackage(f.info) && !p.m.writtenByGyrum(f) {
+		return nil
+	}
+	isProgram := f.info.Mode()&0o100 != 0 && (strings.HasPrefix(string(f.raw), "#!") || strings.HasPrefix(string(f.raw), "\x7fELF"))
+	if f.target != "" || isProgram || configurationName().MatchString(path) || web && webName().MatchString(path) {
+		return f
+	}
+	return nil
+}
+
+// addTree adds the code and the static files of a web root or an application's directory, unless there are too many.
+func (p *proposal) addTree(r *Role, top string, web bool) {
+	var found []*file
+	var dirs []string
+	_ = filepath.WalkDir(p.m.host.path(top), func(name string, e fs.DirEntry, err error) error {
+		path := p.m.host.name(name)
+		switch {
+		case err != nil: // it stays undeclared, and is listed as such
+		case len(found)+len(dirs) > maxTree:
+			return fs.SkipAll
+		case e.IsDir() && (p.m.host.isForeign(path) || p.m.host.isReserved(path)):
+			return fs.SkipDir
+		case e.IsDir() && path != top && (p.m.isCheckout(path) || sysfiles.Generated(path+"/x") || p.m.isWrittenByContainer(path)):
+			return fs.SkipDir
+		case e.IsDir():
+			if dirs = append(dirs, path); path != top && e.Name() != ".well-known" && dataName().MatchString(e.Name()) {
+				return fs.SkipDir
+			}
+		default:
+			if f := p.adoptable(path, web); f != nil {
+				f.content, f.unread = true, web
+				found = append(found, f)
+			}
+		}
+		return nil
+	})
+	if len(found)+len(dirs) > maxTree {
+		return
+	}
+	r.directories = append(r.directories, dirs...)
+	for _, f := range found {
+		r.addFile(p.m, f)
+	}
+	// The package's web root is often given to a deploying user.
+	if info, err := p.m.stat(top); err == nil && len(p.m.ownersOf(top)) > 0 && !p.declares(top) {
+		if d := p.m.folder(top, info); len(d.fields) > 1 {
+			r.Resources = append(r.Resources, d)
+		}
+	}
+}

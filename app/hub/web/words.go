@@ -1,0 +1,214 @@
+package web
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"html/template"
+	"strings"
+	"time"
+	"unicode"
+	"unicode/utf16"
+	"unicode/utf8"
+
+	"gyrum.ai/app/protocol/view"
+	"gyrum.ai/app/rollout/filter"
+	"gyrum.ai/engine/status"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/record/origin"
+)
+
+// functions are those of the templates.
+var functions = template.FuncMap{
+	"ago": ago, "stamp": stamp, "join": func(words []string) string { return strings.Join(words, ", ") }, "count": count,
+	"short": func(digest string) string {
+		digest = strings.TrimPrefix(digest, "sha256:")
+		return digest[:min(len(digest), 12)]
+	},
+	"hostsIn": func(v *view.Fleet, state string) int { return v.States[filter.State(state)] }, "revision": shortRevision,
+	"stateSign": stateSign, "sign": sign, "tint": tint, "name": name, "summary": summary, "cause": cause,
+	"number":    func(n *int) int { return *n },
+	"rowid":     func(c *view.Change) string { return "change-" + c.Key },
+	"changeURL": func(c *view.Change) string { return "/infra/changes/" + c.Key },
+	"lines":     diffLines, "long": func(diff string) bool { return strings.Count(diff, "\n") > 500 }, "changed": changed,
+	"length": length, "until": time.Until, "capital": capital, "titled": titled,
+	"headline": headline, "details": details,
+}
+
+// verbs are the words for actions in a sentence.
+var verbs = map[drift.Verb]string{
+	drift.Install: "install", drift.Upgrade: "upgrade", drift.Remove: "remove", drift.Write: "write", drift.Chmod: "change the mode of", drift.Chown: "change the owner of",
+	drift.Start: "start", drift.Stop: "stop", drift.Enable: "enable", drift.Disable: "disable", drift.Run: "run", drift.Noop: "check",
+}
+
+func count(n int, what string) string {
+	if n != 1 {
+		what += "s"
+	}
+	return fmt.Sprintf("%d %s", n, what)
+}
+
+// ago returns how long ago a time was, in the largest unit that fits.
+func ago(t time.Time) string {
+	d := time.Since(t)
+	suffix := " ago"
+	if d < 0 {
+		d, suffix = -d, " from now"
+	}
+	switch {
+	case d < time.Minute:
+		return "just now"
+	case d < time.Hour:
+		return count(int(d.Minutes()), "minute") + suffix
+	case d < 48*time.Hour:
+		return count(int(d.Hours()), "hour") + suffix
+	}
+	return count(int(d.Hours()/24), "day") + suffix
+}
+
+func stateSign(s filter.State) string {
+	return map[filter.State]string{filter.Silent: "?", filter.New: "?", filter.Error: "!", filter.Drift: "~", filter.InSync: "✓"}[s] + map[bool]string{true: "·"}[s == filter.OldCatalog || s == filter.Paused]
+}
+
+// shortRevision abbreviates a commit ID, and keeps the suffix that marks uncommitted changes.
+func shortRevision(revision string) string {
+	suffix := strings.TrimLeft(revision, "0123456789abcdef")
+	return fmt.Sprintf("%.12s%.12s", strings.TrimSuffix(revision, suffix), suffix)
+}
+
+func sign(c *view.Change) string {
+	switch {
+	case c.Digest == "":
+		return "!"
+	case c.Verb == drift.Remove || c.Verb == drift.Stop:
+		return "-"
+	case c.Verb == drift.Install || c.Reason.Code == "missing":
+		return "+"
+	}
+	return "~"
+}
+
+func tint(c *view.Change) string {
+	if c.Digest == "" {
+		return "error"
+	}
+	return "drift"
+}
+
+// name returns the part of an id that people know the resource by. Paths and the names of units speak for themselves.
+func name(r drift.ResourceRef) string {
+	if rest := strings.TrimPrefix(r.ID, r.Type+":"); strings.ContainsAny(rest, "/.") {
+		return rest
+	}
+	return strings.Replace(r.ID, ":", " ", 1)
+}
+
+func capital(text string) string {
+	first, n := utf8.DecodeRuneInString(text)
+	return string(unicode.ToUpper(first)) + text[n:]
+}
+
+// summary returns in a few words what would be done.
+func summary(c *view.Change) string {
+	if c.Blocked != "" {
+		return c.Blocked
+	}
+	if n := changed(c.Diff); n > 0 {
+		return count(n, "changed line")
+	}
+	var parts []string
+	for _, x := range c.Changes {
+		text := x.What
+		if x.From != "" {
+			text += " " + x.From + " →"
+		}
+		parts = append(parts, strings.TrimSpace(text+" "+x.To))
+	}
+	return cmp.Or(strings.Join(parts, ", "), c.Reason.Text)
+}
+
+func cause(c *view.Change) string {
+	if c.Origin == origin.Both || c.Origin == origin.Unknown { // Cause has no value for these
+		return origin.Describe(c.Origin)
+	}
+	switch c.Cause {
+	case status.Host:
+		return "changed on the host"
+	case status.Catalog:
+		return "changed in the catalog"
+	case status.New:
+		return "never applied"
+	}
+	return c.Reason.Text
+}
+
+// titledEvents is a table of events.
+type titledEvents struct {
+	Title, ID string
+	Events    []view.Event
+}
+
+func titled(title, id string, events []view.Event) titledEvents {
+	return titledEvents{title, id, events}
+}
+
+type diffLine struct{ Class, Text string }
+
+func diffLines(diff string) []diffLine {
+	var out []diffLine
+	for line := range strings.SplitSeq(strings.TrimRight(diff, "\n"), "\n") {
+		class := ""
+		if line != "" {
+			class = map[byte]string{'+': "a", '-': "d", '@': "h"}[line[0]]
+		}
+		out = append(out, diffLine{class, line})
+	}
+	return out
+}
+
+func changed(diff string) int {
+	n := 0
+	if diff == "" {
+		return 0
+	}
+	for _, l := range diffLines(diff) {
+		if l.Class == "a" || l.Class == "d" {
+			n++
+		}
+	}
+	return n
+}
+
+// visible replaces hidden characters, apart from those that end a line or separate columns.
+func visible(html []byte) []byte {
+	return bytes.Map(func(r rune) rune {
+		switch {
+		case r == '\n' || r == '\t':
+			return r
+		case hidden(r), r == unicode.ReplacementChar:
+			return '\u2423'
+		}
+		return r
+	}, html)
+}
+
+// escaped writes characters that nobody sees in JSON as their numbers, so that a terminal shows them.
+func escaped(raw []byte) []byte {
+	if !bytes.ContainsFunc(raw, hidden) {
+		return raw
+	}
+	var out bytes.Buffer
+	for _, r := range string(raw) {
+		if !hidden(r) {
+			out.WriteRune(r)
+			continue
+		}
+		for _, unit := range utf16.Encode([]rune{r}) {
+			fmt.Fprintf(&out, `\u%04x`, unit)
+		}
+	}
+	return out.Bytes()
+}
+
+// hidden reports whether nobody sees a character, although it could make a text say something else, such as a mark that turns the writing direction.
+func hidden(r rune) bool { return unicode.IsControl(r) || unicode.Is(unicode.Cf, r) }

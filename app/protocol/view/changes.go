@@ -1,0 +1,97 @@
+package view
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"gyrum.ai/app/protocol/message"
+	"gyrum.ai/engine/status"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/record/origin"
+	"gyrum.ai/internal/util/lazy"
+)
+
+// ChangesOf returns the items of a report as changes of its host, in their order. Equal changes of different hosts have the same Key.
+func ChangesOf(r *message.Report) []Change {
+	history := map[string]status.Difference{}
+	if r.Status != nil {
+		for _, d := range r.Status.Differences {
+			history[d.Resource.ID] = d
+		}
+	}
+	changes := make([]Change, len(r.Items))
+	for i := range r.Items {
+		it := &r.Items[i]
+		d := history[it.Resource.ID]
+		digest := r.Changes[it.Resource.ID]
+		if !isDigest().MatchString(digest) {
+			digest = ""
+		}
+		changes[i] = Change{Digest: digest, Resource: it.Resource, Role: it.Role, Verb: it.Action.Verb, Severity: it.Severity, Reason: it.Reason,
+			Changes: it.Changes, Blocked: it.Blocked, Note: noteOf(it), Diff: r.Diffs[it.Resource.ID], Cause: d.Cause, Since: d.Since, Interrupts: interrupts(it), BecauseOf: it.BecauseOf, Hosts: []string{r.Host}}
+		if origin.Describe(it.Origin) != "" {
+			changes[i].Origin = it.Origin
+		}
+		changes[i].Key = described(&changes[i])
+	}
+	return changes
+}
+
+// noteOf returns the note of an item, followed by its warnings.
+func noteOf(it *drift.Item) string {
+	note := it.Note
+	for _, w := range it.Warnings {
+		if note != "" {
+			note += "; "
+		}
+		note += "warning: " + w.Text
+	}
+	return note
+}
+
+// interrupts reports whether an action stops something that may be in use.
+func interrupts(it *drift.Item) bool {
+	var params struct {
+		Restart   bool `json:"restart"`
+		Downgrade bool `json:"downgrade"`
+	}
+	_ = json.Unmarshal(it.Action.Params, &params) // an action without parameters does neither
+	return it.Blocked == "" && (it.Action.Verb == drift.Remove || it.Action.Verb == drift.Stop || params.Restart || params.Downgrade)
+}
+
+// described identifies a change with everything that the host says about it. So no host can describe to an approver what changes on others.
+func described(c *Change) string {
+	all := sha256.New()
+	put := func(texts ...string) {
+		for _, text := range texts {
+			fmt.Fprintf(all, "%d:%s", len(text), text)
+		}
+	}
+	put(c.Digest, c.Resource.Type, c.Resource.ID, c.Role, string(c.Verb), string(c.Severity), c.Reason.Code, c.Blocked, fmt.Sprint(c.Interrupts))
+	put(c.BecauseOf...)
+	if origin.IsEdit(c.Origin) || c.Origin == origin.Unknown {
+		put("origin", c.Origin)
+	}
+	for _, x := range c.Changes {
+		put(x.What, x.To)
+	}
+	if c.Diff != "" {
+		put(c.Diff) // with its context, because the digest lacks the old content of a private file
+	}
+	return hex.EncodeToString(all.Sum(nil)[:10])
+}
+
+// isDigest matches a change digest. Anything else that a host sends could be a command for whoever copies it.
+var isDigest = lazy.Regexp(`^sha256:[0-9a-f]{64}$`)
+
+// SortChanges puts the changes with the most hosts first.
+func SortChanges(all []Change) {
+	slices.SortFunc(all, func(a, b Change) int {
+		return cmp.Or(cmp.Compare(len(b.Hosts), len(a.Hosts)), strings.Compare(a.Resource.ID, b.Resource.ID), strings.Compare(a.Digest, b.Digest), strings.Compare(a.Hosts[0], b.Hosts[0]))
+	})
+}

@@ -1,0 +1,186 @@
+// Package filter selects hosts with a few words, the same on the command line, on web pages and in approvals:
+//
+//	state:drift role:web label.site=fra seen:>2h package:nginx differs:file:/etc/ssh/* -host:web-1
+//
+// A host has to match all words. A word that begins with a hyphen excludes what it matches. In a value, * stands for any text.
+package filter
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"gyrum.ai/internal/util/duration"
+)
+
+// State is what a fleet knows about a host, in one word.
+type State string
+
+// The states of a host, the most important one first. A host has the first one that is true.
+const (
+	// Silent is a host that has not reported for some time. Nobody knows its state.
+	Silent State = "silent"
+	// Error is a host on which something could not be checked, or cannot be applied.
+	Error State = "error"
+	// Drift is a host that differs from the catalog, or whose check has found a problem.
+	Drift State = "drift"
+	// New is a host that has not reported yet, or whose newest report the hub lacks, as after a restore.
+	New State = "new"
+	// OldCatalog is a host that is as an older release of the catalog declares.
+	OldCatalog State = "old-catalog"
+	// Paused is a host on which somebody has paused all applies.
+	Paused State = "paused"
+	// InSync is a host that is as declared.
+	InSync State = "in-sync"
+)
+
+// States lists all states.
+func States() []State { return []State{Silent, Error, Drift, New, OldCatalog, Paused, InSync} }
+
+// Name returns the word for one host with this state.
+func (s State) Name() string {
+	switch s {
+	case Drift:
+		return "differs"
+	case New:
+		return "no report yet"
+	}
+	return strings.ReplaceAll(string(s), "-", " ")
+}
+
+// Count returns how many hosts have a state, such as 3 differ.
+func (s State) Count(n int) string {
+	words := map[State][2]string{Error: {"with an error", "with errors"}, Drift: {"differs", "differ"}, New: {"without a report", "without a report"}, OldCatalog: {"with an old catalog", "with an old catalog"}}[s]
+	switch {
+	case words[0] == "":
+		return fmt.Sprintf("%d %s", n, s.Name())
+	case n == 1:
+		return "1 " + words[0]
+	}
+	return fmt.Sprintf("%d %s", n, words[1])
+}
+
+// Host is what a filter can ask about a host. An approval knows only its name, its roles and its labels.
+type Host struct {
+	Name   string
+	Roles  []string
+	Labels map[string]string
+	State  State
+	// Seen is when the host last reported.
+	Seen time.Time
+	// Has reports whether a resource is declared whose id is like something, and Differs whether such a one differs. Both may be nil.
+	Has, Differs func(like func(id string) bool) bool
+	// Catalog is the commit that the host has.
+	Catalog string
+	// Pool is the pool to which the host belongs, if any.
+	Pool string
+	// Health is healthy or degraded. It is empty if unknown.
+	Health string
+}
+
+// Filter is a parsed list of words. The zero value matches every host.
+type Filter struct {
+	text  string
+	words []word
+}
+
+type word struct {
+	not   bool
+	fixed bool // it asks only for what the catalog says
+	match func(h *Host, now time.Time) bool
+}
+
+// Parse parses the words of a filter.
+func Parse(text string) (Filter, error) {
+	f := Filter{text: strings.Join(strings.Fields(text), " ")}
+	for _, w := range strings.Fields(text) {
+		rest, not := strings.CutPrefix(w, "-")
+		parsed, err := parse(rest)
+		if err != nil {
+			return Filter{}, fmt.Errorf("%s: %w", w, err)
+		}
+		parsed.not = not
+		f.words = append(f.words, parsed)
+	}
+	return f, nil
+}
+
+func parse(text string) (word, error) {
+	if !utf8.ValidString(text) {
+		return word{}, fmt.Errorf("it is not valid UTF-8")
+	}
+	if label, ok := strings.CutPrefix(text, "label."); ok {
+		name, value, ok := strings.Cut(label, "=")
+		if !ok || name == "" {
+			return word{}, fmt.Errorf("write label.NAME=VALUE")
+		}
+		like := pattern(value)
+		return word{fixed: true, match: func(h *Host, _ time.Time) bool { v, has := h.Labels[name]; return has && like(v) }}, nil
+	}
+	key, value, ok := strings.Cut(text, ":")
+	if !ok {
+		like := pattern("*" + text + "*")
+		return word{fixed: true, match: func(h *Host, _ time.Time) bool { return like(h.Name) }}, nil
+	}
+	like := pattern(value)
+	switch key {
+	case "host":
+		return word{fixed: true, match: func(h *Host, _ time.Time) bool { return like(h.Name) }}, nil
+	case "role":
+		return word{fixed: true, match: func(h *Host, _ time.Time) bool { return slices.ContainsFunc(h.Roles, like) }}, nil
+	case "pool":
+		return word{fixed: true, match: func(h *Host, _ time.Time) bool { return h.Pool != "" && like(h.Pool) }}, nil
+	case "state":
+		if !slices.Contains(States(), State(value)) {
+			return word{}, fmt.Errorf("the states are %v", States())
+		}
+		return word{match: func(h *Host, _ time.Time) bool { return string(h.State) == value }}, nil
+	case "health":
+		if !slices.Contains([]string{"healthy", "degraded", "unknown"}, value) {
+			return word{}, fmt.Errorf("write health:healthy, health:degraded or health:unknown")
+		}
+		return word{match: func(h *Host, _ time.Time) bool { return cmp.Or(h.Health, "unknown") == value }}, nil
+	case "catalog":
+		return word{match: func(h *Host, _ time.Time) bool { return value != "" && strings.HasPrefix(h.Catalog, value) }}, nil
+	case "seen":
+		age, err := duration.Parse(strings.TrimLeft(value, "<>"))
+		if err != nil || value[0] != '<' && value[0] != '>' {
+			return word{}, fmt.Errorf("write seen:>2h for hosts that have been silent for 2 hours, or seen:<1d12h")
+		}
+		return word{match: func(h *Host, now time.Time) bool { return (now.Sub(h.Seen) > age) == (value[0] == '>') }}, nil
+	case "differs":
+		return word{match: func(h *Host, _ time.Time) bool { return h.Differs != nil && h.Differs(like) }}, nil
+	}
+	like = pattern(text)
+	return word{match: func(h *Host, _ time.Time) bool { return h.Has != nil && h.Has(like) }}, nil
+}
+
+// pattern returns a function that reports whether a text is like a pattern.
+func pattern(text string) func(string) bool {
+	if !strings.Contains(text, "*") {
+		return func(s string) bool { return s == text }
+	}
+	parts := strings.Split(text, "*")
+	for i, p := range parts {
+		parts[i] = regexp.QuoteMeta(p)
+	}
+	return regexp.MustCompile("(?s)^" + strings.Join(parts, ".*") + "$").MatchString
+}
+
+// Match reports whether a host matches all words at a time.
+func (f Filter) Match(h *Host, now time.Time) bool {
+	return !slices.ContainsFunc(f.words, func(w word) bool { return w.match(h, now) == w.not })
+}
+
+// Fixed reports whether the filter asks only for the name, the roles and the labels of a host. The catalog has these, so a host can verify
+// them. An approval accepts no other filter.
+func (f Filter) Fixed() bool {
+	return !slices.ContainsFunc(f.words, func(w word) bool { return !w.fixed })
+}
+
+// String returns the words.
+func (f Filter) String() string { return f.text }

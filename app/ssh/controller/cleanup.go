@@ -1,0 +1,62 @@
+package controller
+
+import (
+	"maps"
+
+	"gyrum.ai/app/change"
+	"gyrum.ai/app/ssh/remote"
+)
+
+// Cleanup is like Apply for the removal of what the catalog no longer declares.
+func (c *Controller) Cleanup(words string, q change.Request, r Rollout) error {
+	q = q.WithSetting(c.catalog.Catalog)
+	if err := c.selectHosts(words); err != nil {
+		return err
+	}
+	call := func(h *host, r remote.Request) *remote.Reply {
+		if err := c.attachTypes(h, &r); err != nil {
+			return remote.Failure(err)
+		}
+		return c.call(h, r)
+	}
+	c.Style.Idle = "nothing to remove"
+	c.Style.OmitsRoles = true
+	err := c.planAndReview(func(h *host) {
+		planning := change.New(change.Cleanup)
+		planning.DryRun = q.DryRun // so the host does not note that the user has reviewed what stays
+		r := c.changeRequest(h, planning)
+		r.Ledger.Position = true
+		h.setPlan(c.callAndReview(h, r, call))
+		c.protect(h, q)
+	})
+	if err != nil {
+		return err
+	}
+	if q.DryRun {
+		plan := c.showPlan(q)
+		c.printHash(plan)
+		c.noteRollback(plan)
+		return c.finish(plan)
+	}
+	return c.rollOut(c.showPlan(q), q, r, steps{change: func(h *host) {
+		h.reply = call(h, c.job(h, q))
+		c.logInAgain(h, q)
+	}})
+}
+
+// attachTypes is attachFiles with all custom types, since the host may no longer declare a resource of the one that must remove it.
+// A cleanup needs no secrets, but a host that checks itself records their digests with the new catalog.
+func (c *Controller) attachTypes(h *host, r *remote.Request) error {
+	attach := c.attachFiles
+	if h.schedule.IsSet() {
+		attach = c.attachCatalog
+	}
+	if err := attach(h, r); err != nil {
+		return err
+	}
+	c.reading.Lock()
+	defer c.reading.Unlock()
+	files, err := c.catalog.RemovingTypes()
+	maps.Copy(r.Files, files)
+	return err
+}

@@ -1,0 +1,90 @@
+package controller
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"gyrum.ai/app/rehearse/hostscan"
+	"gyrum.ai/app/ssh/remote"
+	"gyrum.ai/app/ui/exit"
+	"gyrum.ai/internal/drift"
+)
+
+// DryRun is what gyrum ssh rehearse is asked for with a command.
+type DryRun struct {
+	// Flags are those of the local command. Role is the value of --save.
+	Filters, Flags, Argv []string
+	Role                 string
+	Input                []byte
+}
+
+// Parse splits the arguments at the dash, unless a filter follows it, as a negated one must.
+func (d *DryRun) Parse(args []string, dash int) {
+	if d.Filters = args; dash >= 0 && dash < len(args) && !regexp.MustCompile(`^-|^[a-z_]+:|^label\..*=`).MatchString(args[dash]) {
+		d.Filters, d.Argv = args[:dash], args[dash:]
+	}
+}
+
+// Run runs the command in a copy of each host. The exit code is the first one that is not 0.
+func (d *DryRun) Run(c *Controller) error {
+	if err := c.selectHosts(strings.Join(d.Filters, " ")); err != nil {
+		return err
+	}
+	if d.Role != "" && len(c.hosts) != 1 {
+		return exit.Usage("--save writes the changes of one host, but the filters select %d", len(c.hosts))
+	}
+	if slices.Contains(c.catalog.RoleNames(), d.Role) {
+		return exit.Usage("--save %s: the catalog has this role; choose another name", d.Role)
+	}
+	c.each(changeTimeout, func(h *host) {
+		r := c.request(h, append([]string{"rehearse"}, d.Flags...)...)
+		r.Command, r.Input = d.Argv, d.Input
+		if d.Role == "" {
+			h.result = d.show(c, h, r)
+		} else {
+			h.result = d.save(c, h, r)
+		}
+		h.result.Exit = cmp.Or(h.result.Exit, int(h.result.CommandExit))
+		c.printResult(h)
+	})
+	err := c.finish(nil)
+	for _, h := range c.hosts {
+		if code := h.result.Exit; code != drift.ExitOK {
+			return exit.With(code, nil)
+		}
+	}
+	return err
+}
+
+// show sends a catalog only for the sake of its custom types.
+func (d *DryRun) show(c *Controller, h *host, r remote.Request) *remote.Reply {
+	if h.declared == nil || len(hostscan.CustomTypes(c.Catalog)) == 0 {
+		return c.call(h, r)
+	}
+	if err := c.attachFiles(h, &r); err != nil {
+		return remote.Failure(err)
+	}
+	return c.call(h, r)
+}
+
+func (d *DryRun) save(c *Controller, h *host, r remote.Request) *remote.Reply {
+	if err := c.attachCatalog(h, &r); err != nil {
+		return remote.Failure(err)
+	}
+	r.Kind, r.TakenRoles = remote.Adopt, c.catalog.RoleNames()
+	receiver, err := remote.AskForSecrets(c.Catalog, &r, c.key, c.Getenv("USER"))
+	if err != nil {
+		return remote.Failure(err)
+	}
+	reply := c.call(h, r)
+	if len(reply.Written) > 0 {
+		_, err := c.storeAdopted(r, reply, receiver)
+		if err != nil {
+			reply.Exit, reply.Stderr = drift.ExitError, fmt.Sprintln(reply.Stderr+err.Error())
+		}
+	}
+	return reply
+}

@@ -1,0 +1,131 @@
+package readers
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"gyrum.ai/internal/backend/sysctl"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/manifest/declares"
+	"gyrum.ai/internal/system/services"
+	"gyrum.ai/internal/util/tool"
+)
+
+// This file loads the files that no process keeps in memory, and that would wait for a boot.
+
+const sysctlUnit = services.Sysctl + ".service"
+
+// isRefusedValue reports whether a record is that of a failed load of sysctl.d. Setting has the
+// program's message then.
+func (d dueLoad) isRefusedValue() bool { return d.Unit == sysctlUnit && d.Setting != "" }
+
+// loaderOf returns the installed service that has a Loader for a path, and false if there is none.
+func (s *Survey) loaderOf(p string) (services.Service, bool) {
+	for _, service := range services.Readers(p) {
+		if service.Loader != "" && s.loads != nil && (diskFiles{s.host}).exists(service.Program) {
+			return service, true
+		}
+	}
+	return services.Service{}, false
+}
+
+// LoaderNote returns what a plan says about the loading of a resource's new content, or "".
+func (s *Survey) LoaderNote(ctx context.Context, res *drift.Resource) string {
+	p := declares.FilePath(res)
+	service, hasLoader := s.loaderOf(p)
+	isRemoval := declares.Absent(res) && !declares.Part(res)
+	cannotUnload := isRemoval && service.Name != services.Sysctl
+	if !hasLoader || cannotUnload || (p == sysctl.ConfPath && s.bootMissesSysctlConf(ctx)) {
+		return ""
+	}
+	return "the apply loads the change with " + service.Name
+}
+
+// prepareLoader remembers the script that loads an edit, which has not happened yet.
+func (a *Apply) prepareLoader(ctx context.Context, e Edit) {
+	s := a.survey
+	service, hasLoader := s.loaderOf(e.Path)
+	res := s.host.ByID(e.Resource)
+	if !hasLoader || res == nil || declares.Path(res) == "" { // the type sysctl sets its own values
+		return
+	}
+
+	args := []string{e.Path}
+	if service.Name == services.Sysctl {
+		// Another program, such as Docker, may have given the file's other keys other values.
+		args = sysctl.ChangedKeys(s.loadedText(e.Path), a.textAfter(ctx, e))
+	}
+	if len(args) > 0 {
+		a.loaders[e.Path] = "set -- " + tool.ShellWords(args) + "\n" + service.Loader
+	}
+}
+
+// loadedText returns the present content of a file, or "" if its last load has failed.
+func (s *Survey) loadedText(p string) string {
+	recorded, _ := s.recordedLoads() // checks report that
+	if slices.ContainsFunc(recorded, func(d dueLoad) bool { return d.Path == p && d.isRefusedValue() }) {
+		return ""
+	}
+	return string(diskFiles{s.host}.Read(p))
+}
+
+// textAfter returns the content to which an edit leads.
+func (a *Apply) textAfter(ctx context.Context, e Edit) string {
+	if e.IsRemoval {
+		return ""
+	}
+	owner := a.survey.host.Owner(e.Path)
+	if owner != nil && owner.LinkTarget() != "" {
+		files := declaredFiles{diskFiles: diskFiles{a.survey.host}, catalog: a.survey.host, ctx: ctx,
+			at: a.survey.resourcesByPath()}
+		return string(files.Read(e.Path))
+	}
+	return a.survey.settingsIn(e.Staged)
+}
+
+// Load has the program of a changed path load it, if it has a Loader. The result is a note if that
+// has failed. Load must not run at the same time as MarkLoadsDue.
+func (a *Apply) Load(ctx context.Context, p string) (note string) {
+	script := a.loaders[p]
+	if script == "" {
+		return ""
+	}
+
+	said, err := a.writer.Output(ctx, "failure=$({\n"+script+"\n} 2>&1) || echo \"${failure:-it has failed}\"")
+	if err != nil {
+		said = err.Error()
+	}
+	if said == "" {
+		delete(a.loaders, p)
+		delete(a.failedLoads, p)
+		return ""
+	}
+	reason, _, _ := strings.Cut(a.writer.Hide(ctx, said), "\n")
+	a.failedLoads[p] = reason
+	return "it could not be loaded, so the apply tries once more at its end: " + reason
+}
+
+// LoadAgain repeats the loads that have failed, because later actions may have brought what they
+// lacked, such as a user. It records the files with a value that the kernel still refuses.
+func (a *Apply) LoadAgain(ctx context.Context) error {
+	recorded, err := a.survey.readDueLoads()
+	if err != nil {
+		return nil // checks report that
+	}
+	isReplaced := func(d dueLoad) bool { return d.isRefusedValue() && a.edited[d.Path] != "" }
+	due := slices.DeleteFunc(slices.Clone(recorded), isReplaced)
+
+	for _, p := range slices.Sorted(maps.Keys(a.failedLoads)) {
+		service, _ := a.survey.loaderOf(p)
+		if a.Load(ctx, p) != "" && service.Name == services.Sysctl {
+			due = append(due, dueLoad{Path: p, Resource: a.edited[p], At: a.writer.Now(), Unit: sysctlUnit,
+				Load: services.Restart, Setting: a.failedLoads[p]})
+		}
+	}
+	if slices.Equal(due, recorded) {
+		return nil
+	}
+	return a.writeDueLoads(due)
+}

@@ -1,0 +1,42 @@
+// Package authorizedkeys finds and edits keys in an authorized_keys file; see sshd(8).
+package authorizedkeys
+
+import (
+	"regexp"
+	"strings"
+
+	"gyrum.ai/internal/format/lines"
+	"gyrum.ai/internal/util/lazy"
+)
+
+var blob = lazy.Regexp(`(?:ssh-|ecdsa-|sk-)[a-z0-9@.-]+ ([A-Za-z0-9+/]{40,}=*)`)
+
+// Blob returns the key itself from among the options and the comment of a line, or "".
+func Blob(line string) string {
+	if found := blob().FindStringSubmatch(line); found != nil {
+		return found[1]
+	}
+	return ""
+}
+
+// WithoutOptions returns the type, the key and the comment of a line, or "" if it has no key or is
+// commented out.
+func WithoutOptions(line string) string {
+	line = strings.TrimSpace(line)
+	found := blob().FindStringIndex(line)
+	if found == nil || strings.HasPrefix(line, "#") {
+		return ""
+	}
+	return line[found[0]:]
+}
+
+// Key is the lines.Part of a key. The same key with other options or another comment is the same line, unless it is commented out.
+type Key struct{ lines.Rule }
+
+// New returns the Key of a line that has a Blob.
+func New(line string) Key {
+	return Key{lines.Rule{Line: line, Match: regexp.MustCompile(`^\s*[^#\s].*` + regexp.QuoteMeta(Blob(line)) + `(\s|$)`)}}
+}
+
+// Put writes the key in place of its first line, and drops its other lines.
+func (k Key) Put(text []byte) ([]byte, error) { return k.Rule.Put(k.KeepFirst(text)) }
