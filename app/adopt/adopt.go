@@ -12,7 +12,6 @@ import (
 
 	"gyrum.ai/app/discover"
 	"gyrum.ai/app/rehearse/hostscan"
-	"gyrum.ai/app/ssh/remote"
 	"gyrum.ai/app/ui/exit"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/catalog"
@@ -23,14 +22,23 @@ import (
 	"gyrum.ai/internal/system/inventory"
 )
 
+// Controller has what the catalog on the other end of gyrum ssh requires of new roles.
+type Controller interface {
+	RenameTaken(roles []*discover.Role, named bool)
+	IsTaken(role string) bool
+	WantsSecrets() bool
+	MoveSecrets(r *discover.Role) (names []string)
+	WriteSecrets(root *os.Root, names []string) error
+}
+
 // Target is the catalog and the host record that get new roles.
 type Target struct {
 	Host string
 	// OpenCatalog creates the catalog if there is none. OpenHost loads it as it is at that time.
 	OpenCatalog func() (*os.Root, error)
 	OpenHost    func() (*engine.Engine, error)
-	// Request is nil unless the command came from gyrum ssh.
-	Request *remote.Request
+	// Controller is nil unless the command came from gyrum ssh.
+	Controller Controller
 	// Plain takes the named files as text, whatever values they have.
 	Plain bool
 	// StateDir has the host's journal.
@@ -117,8 +125,8 @@ func (t *Target) Adopt(ctx context.Context, things []string, role string, own ..
 		}
 	}
 	dropMissingRequires(root, roles, known.Resources)
-	if t.Request != nil {
-		t.Request.RenameTaken(roles, len(things) > 0)
+	if t.Controller != nil {
+		t.Controller.RenameTaken(roles, len(things) > 0)
 	}
 	result, err := t.writeRoles(root, roles, write)
 	if err != nil {
@@ -229,8 +237,8 @@ func (t *Target) writeRoles(root *os.Root, roles []*discover.Role, write func(*o
 	self := thisIdentity()
 	for _, r := range roles {
 		var moved []string
-		if t.Request != nil {
-			moved = t.Request.MoveSecrets(r)
+		if t.Controller != nil {
+			moved = t.Controller.MoveSecrets(r)
 		}
 		err := write(root, r)
 		if errors.Is(err, discover.ErrExists) {
@@ -238,8 +246,8 @@ func (t *Target) writeRoles(root *os.Root, roles []*discover.Role, write func(*o
 			result.Omitted = append(result.Omitted, Unwritten(r)...)
 			continue
 		}
-		if err == nil && t.Request != nil {
-			err = t.Request.WriteSecrets(root, moved)
+		if err == nil && t.Controller != nil {
+			err = t.Controller.WriteSecrets(root, moved)
 		}
 		if err != nil {
 			return nil, err
@@ -256,7 +264,7 @@ func (t *Target) writeRoles(root *os.Root, roles []*discover.Role, write func(*o
 	}
 	slices.Sort(result.Secrets)
 	result.Secrets = slices.Compact(result.Secrets) // roles share passwords
-	if len(result.Secrets) > 0 && t.Request != nil && t.Request.SecretsTo == "" {
+	if len(result.Secrets) > 0 && t.Controller != nil && !t.Controller.WantsSecrets() {
 		result.Notes = append(result.Notes, "the secrets stay on this host, because you have no key (--identity), or the file recipients lacks it")
 	}
 	return result, discover.AddRoles(root, t.Host, names)

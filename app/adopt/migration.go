@@ -31,7 +31,7 @@ func (t *Target) DeclaredRoles() map[string]string {
 
 // WriteMigration writes the roles. It keeps them out of the host record if they conflict with the host's other roles.
 func (t *Target) WriteMigration(m *ansiblerun.Result) (*Result, error) {
-	if t.Request == nil || t.Request.SecretsTo == "" { // otherwise writeRoles moves them into the catalog
+	if t.Controller == nil || !t.Controller.WantsSecrets() { // otherwise writeRoles moves them into the catalog
 		if err := m.StoreSecrets(); err != nil {
 			return nil, fmt.Errorf("the catalog is unchanged: %w", err)
 		}

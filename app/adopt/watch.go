@@ -93,7 +93,7 @@ func (t *Target) addInputs(result *Result, host watched.Host, all []reads.Missin
 	defer root.Close()
 	for _, m := range all {
 		advice := fmt.Sprintf("%s reads files that are not its inputs; add %s to it in the role %s", m.Unit, m.Line, m.Role)
-		if t.Request != nil && slices.Contains(t.Request.TakenRoles, m.Role) { // other hosts have the role too
+		if t.Controller != nil && t.Controller.IsTaken(m.Role) { // other hosts have the role too
 			result.Notes = append(result.Notes, advice)
 			continue
 		}

@@ -17,10 +17,10 @@ import (
 
 	"github.com/nats-io/nats.go"
 
-	"gyrum.ai/app/fleet/member"
 	"gyrum.ai/app/hub/broker"
 	"gyrum.ai/app/hub/keys"
 	"gyrum.ai/app/hub/store"
+	"gyrum.ai/app/protocol/invite"
 	"gyrum.ai/app/protocol/message"
 	"gyrum.ai/app/protocol/view"
 	"gyrum.ai/app/rollout/filter"
@@ -289,7 +289,7 @@ func TestAgentProcess(t *testing.T) {
 		return
 	}
 	raw, err := os.ReadFile(filepath.Join(dir, "test-membership.json"))
-	var m member.Membership
+	var m invite.Membership
 	if err == nil {
 		err = json.Unmarshal(raw, &m)
 	}

@@ -246,7 +246,7 @@ func TestSilentMembersExpire(t *testing.T) {
 		t.Errorf("got %+v", v.Hosts)
 	}
 	for h, renews := range map[*testHost]bool{leaves: false, fixed: true} {
-		if err := member.Renew(t.Context(), f.link, &h.joined, func(member.Membership) error { return nil }); (err == nil) != renews {
+		if err := member.Renew(t.Context(), f.link, &h.joined, func(invite.Membership) error { return nil }); (err == nil) != renews {
 			t.Errorf("%s renews its credentials: %v", h.joined.Host, err)
 		}
 	}
@@ -263,7 +263,7 @@ func TestNoMemberExpiresWhileAllHostsAreSilent(t *testing.T) {
 		return !slices.ContainsFunc(v.Hosts, func(h view.Host) bool { return time.Since(h.Seen) < 12*time.Second })
 	})
 	f.hubDecided()
-	if err := member.Renew(t.Context(), f.link, &h.joined, func(member.Membership) error { return nil }); err != nil {
+	if err := member.Renew(t.Context(), f.link, &h.joined, func(invite.Membership) error { return nil }); err != nil {
 		t.Errorf("the member lost its credentials: %v", err)
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"gyrum.ai/app/fleet/hubsetup"
 	"gyrum.ai/app/fleet/operator"
 	"gyrum.ai/app/fleet/publish"
+	"gyrum.ai/app/rollout/filter"
 	"gyrum.ai/app/ssh/controller"
 )
 
@@ -66,7 +67,7 @@ installed with apt first. Hosts that have joined are skipped. Publish the catalo
 					return err
 				}
 				return ssh.control(cmd, p, func(c *controller.Controller) error {
-					return c.Join(fleetplan.Exact(strings.Join(args, " ")), v, o.replace, func(host string) (fmt.Stringer, error) {
+					return c.Join(filter.Exact(strings.Join(args, " ")), v, o.replace, func(host string) (fmt.Stringer, error) {
 						return p.newInvitation(ctx, hub, f.key, host, signers, o)
 					})
 				})

@@ -5,7 +5,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/app/fleet/fleetplan"
 	"gyrum.ai/app/fleet/operator"
 	"gyrum.ai/app/fleet/publish"
 	"gyrum.ai/app/rollout/filter"
@@ -33,7 +32,7 @@ it and known to be healthy. As after any publish, changes outside enforced roles
 // runPublish returns the body of the commands publish and promote.
 func (p *program) runPublish(f *fleetFlags, o *publish.Options) runFunc {
 	return func(cmd *cobra.Command, _ []string) (err error) {
-		if o.To = fleetplan.Exact(o.To); cmd.Flags().Changed("to") && (o.To == "" || o.Recover) {
+		if o.To = filter.Exact(o.To); cmd.Flags().Changed("to") && (o.To == "" || o.Recover) {
 			return usage("--to needs words such as label.env=staging, and cannot be combined with --recover")
 		}
 		if o.Stage, err = fixedFilter(o.To); err != nil {

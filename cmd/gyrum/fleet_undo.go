@@ -16,6 +16,7 @@ import (
 	"gyrum.ai/app/fleet/operator"
 	"gyrum.ai/app/protocol/approval"
 	"gyrum.ai/app/protocol/view"
+	"gyrum.ai/app/rollout/filter"
 	"gyrum.ai/app/ui/exit"
 	"gyrum.ai/app/ui/text"
 	"gyrum.ai/engine/journal"
@@ -44,7 +45,7 @@ also those of gyrum fleet approve.`,
 			if a.failures < 0 {
 				return usage("--max-failures must not be negative")
 			}
-			words := fleetplan.Exact(strings.Join(args[1:], " "))
+			words := filter.Exact(strings.Join(args[1:], " "))
 			if _, err := fixedFilter(words); err != nil {
 				return err
 			}

@@ -9,8 +9,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"gyrum.ai/app/change"
-	"gyrum.ai/app/fleet/fleetplan"
 	"gyrum.ai/app/protocol/approval"
+	"gyrum.ai/app/rollout/filter"
 	"gyrum.ai/app/ssh/controller"
 	"gyrum.ai/app/ui/exit"
 	"gyrum.ai/engine/journal"
@@ -78,7 +78,7 @@ remains, 3 not confirmed, 4 another apply is running.`,
 				return err
 			}
 			return f.control(cmd, p, func(c *controller.Controller) error {
-				words := fleetplan.Exact(strings.Join(args, " "))
+				words := filter.Exact(strings.Join(args, " "))
 				c.Detail = a.detail(p.out)
 				c.NoAutomaticUndo = cmd.Flags().Changed("confirm-within")
 				if a.DryRun {
@@ -141,7 +141,7 @@ lists them. --run undoes a single run of one host, by the ID at the end of its l
 			}
 			return f.control(cmd, p, func(c *controller.Controller) error {
 				c.Detail = a.detail(p.out)
-				return c.Undo(fleetplan.Exact(strings.Join(args, " ")), a.Request, a.Rollout, byRollout)
+				return c.Undo(filter.Exact(strings.Join(args, " ")), a.Request, a.Rollout, byRollout)
 			})
 		},
 	}
@@ -176,7 +176,7 @@ gyrum ssh apply takes it offline, so apply first.`,
 			return f.control(cmd, p, func(c *controller.Controller) error {
 				c.NoAutomaticUndo = cmd.Flags().Changed("confirm-within")
 				c.Detail = a.detail(p.out)
-				return c.Cleanup(fleetplan.Exact(strings.Join(args, " ")), a.Request, a.Rollout)
+				return c.Cleanup(filter.Exact(strings.Join(args, " ")), a.Request, a.Rollout)
 			})
 		},
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"gyrum.ai/app/change"
-	"gyrum.ai/app/fleet/fleetplan"
+	"gyrum.ai/app/rollout/filter"
 	"gyrum.ai/app/ssh/controller"
 )
 
@@ -42,7 +42,7 @@ Exit codes: 0 patched or nothing to do, 1 a host failed or is unreachable, 2 not
 			}
 			a.DryRun, a.Patch.Security, a.Patch.Reboot = w.dryRun, w.security, w.reboot
 			return f.control(cmd, p, func(c *controller.Controller) error {
-				return c.Patch(fleetplan.Exact(strings.Join(args, " ")), a.Request, a.Rollout, w.PatchLimits)
+				return c.Patch(filter.Exact(strings.Join(args, " ")), a.Request, a.Rollout, w.PatchLimits)
 			})
 		},
 	}

@@ -6,7 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"gyrum.ai/app/change"
-	"gyrum.ai/app/fleet/fleetplan"
+	"gyrum.ai/app/rollout/filter"
 	"gyrum.ai/app/ssh/controller"
 )
 
@@ -46,5 +46,5 @@ func newSSHConfirmCmd(p *program, f *sshFlags) *cobra.Command {
 }
 
 func (f *sshFlags) send(cmd *cobra.Command, p *program, filters []string, q change.Request) error {
-	return f.control(cmd, p, func(c *controller.Controller) error { return c.Send(fleetplan.Exact(strings.Join(filters, " ")), q) })
+	return f.control(cmd, p, func(c *controller.Controller) error { return c.Send(filter.Exact(strings.Join(filters, " ")), q) })
 }

@@ -10,7 +10,7 @@ import (
 
 	"gyrum.ai/app/change"
 	"gyrum.ai/app/change/local"
-	"gyrum.ai/app/fleet/fleetplan"
+	"gyrum.ai/app/rollout/filter"
 	"gyrum.ai/app/ssh/controller"
 	"gyrum.ai/app/ui/text"
 	"gyrum.ai/engine/journal"
@@ -62,7 +62,7 @@ The days of --since are those of this machine. A first argument verify or prune 
 			if err := limits.check(); err != nil {
 				return err
 			}
-			return f.read(cmd, p, []string{fleetplan.Exact(strings.Join(filters, " "))}, append([]string{"prune"}, keep...)...)
+			return f.read(cmd, p, []string{filter.Exact(strings.Join(filters, " "))}, append([]string{"prune"}, keep...)...)
 		},
 	}
 	selected.add(cmd)

@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/app/fleet/fleetplan"
+	"gyrum.ai/app/rollout/filter"
 	"gyrum.ai/app/ssh/controller"
 )
 
@@ -62,7 +62,7 @@ func (r sshRelay) command(p *program, f *sshFlags) *cobra.Command {
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		words := strings.Join(args, " ")
 		if r.changes {
-			words = fleetplan.Exact(words)
+			words = filter.Exact(words)
 		}
 		f.Release = onFresh.release
 		return f.control(cmd, p, func(c *controller.Controller) error {

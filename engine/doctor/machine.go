@@ -13,12 +13,12 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/host/system"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/patch"
 	"gyrum.ai/engine/status"
 	"gyrum.ai/internal/format/mounttab"
+	"gyrum.ai/internal/manifest/validate"
 	"gyrum.ai/internal/record/verdict"
 	"gyrum.ai/internal/system/fsys"
 	"gyrum.ai/internal/system/pkgdb"
@@ -180,7 +180,7 @@ func sources(ctx context.Context, m Machine) []Finding {
 	var details []string
 	for line := range strings.SplitSeq(text, "\n") {
 		if strings.HasPrefix(line, "E: ") {
-			details = append(details, catalog.ConcealValues(line))
+			details = append(details, validate.ConcealValues(line))
 		}
 	}
 	return []Finding{{Kind: "sources", What: "apt cannot read its sources, so no package can be installed or upgraded", Details: details,

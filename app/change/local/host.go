@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"gyrum.ai/app/change/bootstrap"
-	"gyrum.ai/app/fleet/member"
+	"gyrum.ai/app/protocol/invite"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/journal"
@@ -20,7 +20,7 @@ const Settings = "/etc/default/gyrum"
 
 // pool returns the pool of which this host is a member, or "".
 func (s State) pool() string {
-	if m, err := member.ReadMembership(string(s)); err == nil && m != nil && !m.OwnCatalog {
+	if m, err := invite.ReadMembership(string(s)); err == nil && m != nil && !m.OwnCatalog {
 		return m.Pool
 	}
 	return ""
@@ -28,7 +28,7 @@ func (s State) pool() string {
 
 // JoinedAs returns the name under which this host follows the catalog of a hub. It is empty if the host does not do that.
 func (s State) JoinedAs() string {
-	if m, err := member.ReadMembership(string(s)); err == nil && m != nil && !m.OwnCatalog {
+	if m, err := invite.ReadMembership(string(s)); err == nil && m != nil && !m.OwnCatalog {
 		return m.Record()
 	}
 	return ""
@@ -126,6 +126,6 @@ func (s State) Name() (string, error) {
 
 // IsMember reports whether the machine has joined a hub.
 func (s State) IsMember() bool {
-	m, err := member.ReadMembership(string(s))
+	m, err := invite.ReadMembership(string(s))
 	return err == nil && m != nil
 }

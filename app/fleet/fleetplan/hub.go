@@ -93,14 +93,3 @@ func Undos(ctx context.Context, c *operator.Client, id string, hosts []string) (
 	}
 	return plans, nil
 }
-
-// Exact lets each word without a colon stand for one host. In other commands it also finds longer names.
-func Exact(words string) string {
-	all := strings.Fields(words)
-	for i, word := range all {
-		if name, not := strings.CutPrefix(word, "-"); !strings.ContainsAny(word, ":=") {
-			all[i] = map[bool]string{true: "-"}[not] + "host:" + name
-		}
-	}
-	return strings.Join(all, " ")
-}

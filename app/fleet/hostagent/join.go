@@ -27,7 +27,7 @@ type Joiner struct {
 
 // Join joins with an invitation.
 func (j Joiner) Join(ctx context.Context, i *invite.Invite) error {
-	return j.joinWith(ctx, func(link *pipe.Client, ageKey string) (*member.Membership, string, error) {
+	return j.joinWith(ctx, func(link *pipe.Client, ageKey string) (*invite.Membership, string, error) {
 		if ageKey != "" {
 			i.Offer(ageKey)
 		}
@@ -45,7 +45,7 @@ func (j Joiner) Ask(ctx context.Context, address string) error {
 	if err != nil {
 		return err
 	}
-	return j.joinWith(ctx, func(link *pipe.Client, _ string) (*member.Membership, string, error) {
+	return j.joinWith(ctx, func(link *pipe.Client, _ string) (*invite.Membership, string, error) {
 		return member.Ask(ctx, link, host, address, func(code string) {
 			j.Say("the code of this host is %s. Let it in on your machine: gyrum fleet invite --admit %[1]s %s", code, host)
 		})
@@ -53,7 +53,7 @@ func (j Joiner) Ask(ctx context.Context, address string) error {
 }
 
 // joinWith lets the host join a hub, and begins to follow it.
-func (j Joiner) joinWith(ctx context.Context, join func(link *pipe.Client, ageKey string) (*member.Membership, string, error)) error {
+func (j Joiner) joinWith(ctx context.Context, join func(link *pipe.Client, ageKey string) (*invite.Membership, string, error)) error {
 	if os.Geteuid() != 0 {
 		return errors.New("only root can let this host join")
 	}
@@ -103,7 +103,7 @@ func (j Joiner) joinWith(ctx context.Context, join func(link *pipe.Client, ageKe
 const natsTimeout = 15 * time.Second
 
 // reachNATS returns an error unless the host can connect to NATS. Joining itself does not use it.
-func reachNATS(ctx context.Context, m *member.Membership) error {
+func reachNATS(ctx context.Context, m *invite.Membership) error {
 	ctx, cancel := context.WithTimeout(ctx, natsTimeout)
 	defer cancel()
 	events := make(chan pipe.Event, 16)

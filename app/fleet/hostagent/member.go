@@ -17,6 +17,7 @@ import (
 	"gyrum.ai/app/change/local"
 	"gyrum.ai/app/fleet/member"
 	"gyrum.ai/app/protocol/approval"
+	"gyrum.ai/app/protocol/invite"
 	"gyrum.ai/app/protocol/message"
 	"gyrum.ai/app/protocol/pipe"
 	"gyrum.ai/app/protocol/view"
@@ -38,7 +39,7 @@ const linkSocket = "/run/gyrum/link.sock"
 
 // newMember returns what connects the agent with the hub that this host has joined. It is nil if there is none.
 func newMember(c engine.Config, version string) (*member.Member, error) {
-	joined, err := member.ReadMembership(c.StateDir)
+	joined, err := invite.ReadMembership(c.StateDir)
 	if err != nil || joined == nil {
 		return nil, err
 	}

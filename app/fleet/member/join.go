@@ -32,7 +32,7 @@ type Requester interface {
 }
 
 // Join makes a key for the host and joins the hub of an invitation. It changes nothing on the host.
-func Join(ctx context.Context, link Requester, i *invite.Invite) (m *Membership, signers string, err error) {
+func Join(ctx context.Context, link Requester, i *invite.Invite) (m *invite.Membership, signers string, err error) {
 	key, err := newKey()
 	if err != nil {
 		return nil, "", err
@@ -52,7 +52,7 @@ func Join(ctx context.Context, link Requester, i *invite.Invite) (m *Membership,
 
 // Ask lets a host join a hub without an invitation. show gets the code that an operator compares. Ask returns when somebody has let
 // the host in.
-func Ask(ctx context.Context, link Requester, host, address string, show func(code string)) (m *Membership, signers string, err error) {
+func Ask(ctx context.Context, link Requester, host, address string, show func(code string)) (m *invite.Membership, signers string, err error) {
 	key, err := newKey()
 	if err != nil {
 		return nil, "", err
@@ -103,8 +103,8 @@ func newKey() (k hostKey, err error) {
 	return k, err
 }
 
-func (k hostKey) membership(host string, hub pipe.Hub, r *invite.Reply) *Membership {
-	return &Membership{Host: host, Hub: hub, URLs: r.URLs, MessagesPin: r.MessagesPin, Seed: k.seed, Credentials: r.Credentials, RenewedAt: time.Now().UTC(), Until: r.Until}
+func (k hostKey) membership(host string, hub pipe.Hub, r *invite.Reply) *invite.Membership {
+	return &invite.Membership{Host: host, Hub: hub, URLs: r.URLs, MessagesPin: r.MessagesPin, Seed: k.seed, Credentials: r.Credentials, RenewedAt: time.Now().UTC(), Until: r.Until}
 }
 
 // send sends a document or its bytes to a hub. An answer with another status than OK is a Refusal.
@@ -178,7 +178,7 @@ func (m *Member) renewal(ctx context.Context, link Link) time.Duration {
 }
 
 func (m *Member) renew(ctx context.Context, link Link) error {
-	err := Renew(ctx, link, &m.Membership, func(next Membership) error { return state.Membership.Write(state.OS, string(m.folder), next) })
+	err := Renew(ctx, link, &m.Membership, func(next invite.Membership) error { return state.Membership.Write(state.OS, string(m.folder), next) })
 	if err != nil {
 		return err
 	}
@@ -186,7 +186,7 @@ func (m *Member) renew(ctx context.Context, link Link) error {
 }
 
 // Renew gets new credentials for a host. write stores the membership.
-func Renew(ctx context.Context, link Requester, m *Membership, write func(Membership) error) error {
+func Renew(ctx context.Context, link Requester, m *invite.Membership, write func(invite.Membership) error) error {
 	key, err := nkeys.FromSeed([]byte(m.Seed))
 	if err != nil {
 		return err

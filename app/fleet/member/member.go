@@ -22,6 +22,7 @@ import (
 	"time"
 
 	"gyrum.ai/app/protocol/approval"
+	"gyrum.ai/app/protocol/invite"
 	"gyrum.ai/app/protocol/message"
 	"gyrum.ai/app/protocol/pipe"
 	"gyrum.ai/app/protocol/release"
@@ -59,7 +60,7 @@ type Link interface {
 
 // Config configures a member.
 type Config struct {
-	Membership
+	invite.Membership
 	// StateDir is gyrum's state folder on System. Folder is where the member keeps what it knows; the default is fleet in StateDir.
 	StateDir string
 	System   fsys.ReadFS

@@ -8,6 +8,7 @@ import (
 
 	"github.com/nats-io/nkeys"
 
+	"gyrum.ai/app/protocol/invite"
 	"gyrum.ai/app/protocol/pipe"
 )
 
@@ -35,7 +36,7 @@ func member(t *testing.T) *Member {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &Member{folder: folder(t.TempDir()), Config: Config{Membership: Membership{Host: "web-1", Seed: string(seed)}, Log: func(string) {}}}
+	return &Member{folder: folder(t.TempDir()), Config: Config{Membership: invite.Membership{Host: "web-1", Seed: string(seed)}, Log: func(string) {}}}
 }
 
 // Otherwise the host would miss an approval until the hub has other news.

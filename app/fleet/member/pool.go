@@ -31,9 +31,6 @@ type poolProgress struct {
 	Retries int `json:"retries,omitempty"`
 }
 
-// Record returns the name of the host record that describes this machine.
-func (m *Membership) Record() string { return cmp.Or(m.Pool, m.Host) }
-
 // needs reports whether the member has yet to apply a pool's state. Members that the approvers could see change through the rollout.
 func (m *Member) needs(v *approval.Valid, last poolProgress, used []use) bool {
 	if v.ID == last.ID {

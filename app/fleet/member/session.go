@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"gyrum.ai/app/protocol/invite"
 	"gyrum.ai/app/protocol/message"
 	"gyrum.ai/app/protocol/pipe"
 	"gyrum.ai/internal/record/state"
@@ -87,7 +88,7 @@ func (m *Member) session(ctx context.Context) error {
 	send, decide, renew := time.NewTimer(0), time.NewTimer(time.Hour), time.NewTimer(0)
 	polls, rereads, lookups := backoff{first: firstPoll, last: lastPoll}, backoff{first: firstRetry, last: readAgain}, backoff{first: firstLookup, last: lastLookup}
 	read, lookup := time.NewTimer(lastPoll), time.NewTimer(lookups.next())
-	for endpoint := (message.Endpoint{URLs: m.URLs, Pin: m.MessagesPin}); m.uses(endpoint); {
+	for endpoint := (message.Endpoint{URLs: m.URLs, Pin: m.MessagesPin}); uses(&m.Membership, endpoint); {
 		select {
 		case <-ctx.Done():
 			return nil
@@ -182,13 +183,13 @@ func (m *Member) locate(ctx context.Context, link Link) error {
 	ctx, cancel := context.WithTimeout(ctx, acknowledge)
 	defer cancel()
 	var e message.Endpoint
-	if Call(ctx, link, pipe.HTTP{Hub: m.Hub, Method: pipe.Get, Path: message.EndpointPath}, nil, &e) != nil || len(e.URLs) == 0 || m.uses(e) {
+	if Call(ctx, link, pipe.HTTP{Hub: m.Hub, Method: pipe.Get, Path: message.EndpointPath}, nil, &e) != nil || len(e.URLs) == 0 || uses(&m.Membership, e) {
 		return nil // the outage is reported already
 	}
 	m.URLs, m.MessagesPin = e.URLs, e.Pin
 	return state.Membership.Write(state.OS, string(m.folder), m.Membership)
 }
 
-func (m *Membership) uses(e message.Endpoint) bool {
+func uses(m *invite.Membership, e message.Endpoint) bool {
 	return slices.Equal(m.URLs, e.URLs) && m.MessagesPin == e.Pin
 }

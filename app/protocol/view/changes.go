@@ -95,3 +95,39 @@ func SortChanges(all []Change) {
 		return cmp.Or(cmp.Compare(len(b.Hosts), len(a.Hosts)), strings.Compare(a.Resource.ID, b.Resource.ID), strings.Compare(a.Digest, b.Digest), strings.Compare(a.Hosts[0], b.Hosts[0]))
 	})
 }
+
+// Subjects returns the roles and the resources in which each host has a change that can be applied.
+// An id with the host's name also stands for those that have other hosts' names in its place.
+func Subjects(changes []Change) map[string]map[string]bool {
+	subjects := map[string]map[string]bool{}
+	for _, c := range changes {
+		if c.Digest == "" {
+			continue
+		}
+
+		for _, host := range c.Hosts {
+			if subjects[host] == nil {
+				subjects[host] = map[string]bool{}
+			}
+			subjects[host][c.Role] = true
+			subjects[host][c.Resource.ID] = true // it has a colon, unlike a role
+			for _, id := range withNameAsReference(c.Resource.ID, host) {
+				subjects[host][id] = true
+			}
+		}
+	}
+	return subjects
+}
+
+// withNameAsReference returns the ways in which a role may have written an id that has the host's
+// name: with a reference in each single place, or in all. The name db also occurs in mariadb.
+func withNameAsReference(id, host string) []string {
+	const reference = "${host:name}"
+	forms := []string{strings.ReplaceAll(id, host, reference)}
+	for at := range len(id) {
+		if rest, isName := strings.CutPrefix(id[at:], host); isName {
+			forms = append(forms, id[:at]+reference+rest)
+		}
+	}
+	return forms
+}

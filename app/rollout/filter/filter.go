@@ -184,3 +184,14 @@ func (f Filter) Fixed() bool {
 
 // String returns the words.
 func (f Filter) String() string { return f.text }
+
+// Exact lets each word without a colon stand for one host. In other commands it also finds longer names.
+func Exact(words string) string {
+	all := strings.Fields(words)
+	for i, word := range all {
+		if name, not := strings.CutPrefix(word, "-"); !strings.ContainsAny(word, ":=") {
+			all[i] = map[bool]string{true: "-"}[not] + "host:" + name
+		}
+	}
+	return strings.Join(all, " ")
+}

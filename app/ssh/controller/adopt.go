@@ -17,8 +17,8 @@ import (
 
 	"gyrum.ai/app/adopt"
 	"gyrum.ai/app/author/secrets"
-	"gyrum.ai/app/fleet/fleetplan"
 	"gyrum.ai/app/rehearse/hostscan"
+	"gyrum.ai/app/rollout/filter"
 	"gyrum.ai/app/ssh/remote"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/internal/drift"
@@ -110,7 +110,7 @@ func (c *Controller) recordOf(destination string) string {
 // Run adopts one host after the other, because each takes role names.
 func (a *Adoption) Run(c *Controller) error {
 	if len(a.Destinations) == 0 {
-		if err := c.selectHosts(fleetplan.Exact(strings.Join(a.Filters, " "))); err != nil {
+		if err := c.selectHosts(filter.Exact(strings.Join(a.Filters, " "))); err != nil {
 			return err
 		}
 		for _, h := range c.hosts {

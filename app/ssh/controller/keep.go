@@ -8,7 +8,7 @@ import (
 
 	"gyrum.ai/app/adopt/keeping"
 	"gyrum.ai/app/author/secrets"
-	"gyrum.ai/app/fleet/fleetplan"
+	"gyrum.ai/app/rollout/filter"
 	"gyrum.ai/app/ssh/remote"
 	"gyrum.ai/app/ui/exit"
 	"gyrum.ai/app/ui/text"
@@ -17,7 +17,7 @@ import (
 
 // KeepEdits takes the manual edits of the one host that an adoption names into the catalog.
 func (a *Adoption) KeepEdits(c *Controller, o keeping.Options) error {
-	words := fleetplan.Exact(strings.Join(a.Filters, " "))
+	words := filter.Exact(strings.Join(a.Filters, " "))
 	for _, destination := range a.Destinations {
 		words = "host:" + c.recordOf(destination)
 	}

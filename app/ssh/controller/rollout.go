@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"gyrum.ai/app/change"
-	"gyrum.ai/app/fleet/fleetplan"
+	"gyrum.ai/app/protocol/view"
 	"gyrum.ai/app/rollout/waves"
 	"gyrum.ai/app/ssh/remote"
 	"gyrum.ai/app/ui/exit"
@@ -178,7 +178,7 @@ func (c *Controller) prepare(plan *jointPlan, q change.Request, r Rollout) ([][]
 
 	hosts := waves.Rollout{Seed: plan.PlanHash, Sizes: r.Waves, Plans: plan.changes, Labels: labels}
 	if q.Kind == change.Apply {
-		hosts.Subjects = fleetplan.Subjects(plan.Changes)
+		hosts.Subjects = view.Subjects(plan.Changes)
 	}
 	divided, err := remote.Waves(hosts)
 	if err != nil {

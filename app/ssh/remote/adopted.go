@@ -183,3 +183,9 @@ func (q *Request) RenameTaken(roles []*discover.Role, named bool) {
 		}
 	}
 }
+
+// IsTaken reports whether the controller's catalog has a role of this name.
+func (q *Request) IsTaken(role string) bool { return slices.Contains(q.TakenRoles, role) }
+
+// WantsSecrets reports whether the controller has asked for the secrets of new roles.
+func (q *Request) WantsSecrets() bool { return q.SecretsTo != "" }

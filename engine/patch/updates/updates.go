@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"gyrum.ai/engine/baseline"
-	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/host/system"
 	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/manifest/validate"
 	"gyrum.ai/internal/record/state"
 	"gyrum.ai/internal/system/own"
 	"gyrum.ai/internal/system/pkgdb"
@@ -42,11 +42,11 @@ func (r *Reader) Read(ctx context.Context) *drift.Updates {
 	u := &drift.Updates{ListsAt: system.Updates().ListsTime(), RebootDue: RebootDue(), BootID: BootID()}
 	a, err := r.ask(ctx)
 	if err != nil {
-		u.Unknown = catalog.ConcealValues(err.Error())
+		u.Unknown = validate.ConcealValues(err.Error())
 		return u
 	}
 	for _, note := range slices.Concat(a.Notes, pkgdb.Dpkg{}.Caveats(time.Now())) {
-		u.Notes = append(u.Notes, catalog.ConcealValues(note))
+		u.Notes = append(u.Notes, validate.ConcealValues(note))
 	}
 	pending, security := len(a.Packages), 0
 	for _, p := range a.Packages {

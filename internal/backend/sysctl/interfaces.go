@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"gyrum.ai/internal/manifest/declares"
 	"gyrum.ai/internal/record/problem"
 )
 
@@ -29,7 +30,7 @@ type network struct {
 
 // shadowed describes the interfaces whose own value defeats that of a parameter for all interfaces, or returns "".
 func (h network) shadowed(key, value string) (code, text string) {
-	if key == Key(Forward) {
+	if key == Key(declares.IPForward) {
 		key = "net/ipv4/conf/all/forwarding"
 	}
 	scope, name, _ := strings.Cut(key, "/all/")

@@ -12,6 +12,7 @@ import (
 
 	"gyrum.ai/internal/backend/ufw"
 	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/manifest/declares"
 	"gyrum.ai/internal/record/fault"
 	"gyrum.ai/internal/system/fetch"
 	"gyrum.ai/internal/system/files"
@@ -195,7 +196,7 @@ func bootValue(r livestate.Host, p parameter) (Reply, error) {
 	reply.Boot, reply.BootFile = Winner(boot, p.key)
 	reply.BootDiffers = reply.BootFile == "" || strings.HasPrefix(reply.BootFile, "/run/") || !Equal(reply.Boot, p.value)
 	for i, f := range append(boot, late...) {
-		if p.name == Forward && f.Path == FormerPath {
+		if p.name == declares.IPForward && f.Path == declares.FormerIPForwardFile {
 			reply.Saved, reply.Former, reply.BootDiffers = true, f.Path, reply.BootDiffers || formerFileResets(r, boot)
 			continue
 		}

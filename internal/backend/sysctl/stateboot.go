@@ -8,6 +8,7 @@ import (
 
 	"gyrum.ai/internal/backend/ufw"
 	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/manifest/declares"
 	"gyrum.ai/internal/system/livestate"
 )
 
@@ -63,7 +64,8 @@ func bootOrderOf(r livestate.Host, p parameter, boot, late []File) (o bootOrder)
 	// The resources of the other parameters may remove the cause.
 	boot, late = slices.Clone(boot), slices.Clone(late)
 	for _, other := range parameters(r) {
-		if i := slices.IndexFunc(boot, func(f File) bool { return f.Path == FormerPath }); i >= 0 && other.name == Forward {
+		i := slices.IndexFunc(boot, func(f File) bool { return f.Path == declares.FormerIPForwardFile })
+		if i >= 0 && other.name == declares.IPForward {
 			moved := File{Path: other.file, Text: boot[i].Text}
 			boot = With(slices.Delete(boot, i, i+1), moved)
 		}
@@ -107,11 +109,11 @@ func parameters(r livestate.Host) (all []parameter) {
 	return all
 }
 
-// formerFileResets reports whether FormerPath resets a declared parameter at boot.
+// formerFileResets reports whether the former file of ip_forward resets a declared parameter at boot.
 func formerFileResets(r livestate.Host, boot []File) bool {
 	return slices.ContainsFunc(parameters(r), func(p parameter) bool {
 		_, from := ResetBy(p.key, p.value, boot)
-		return from == FormerPath
+		return from == declares.FormerIPForwardFile
 	})
 }
 

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"gyrum.ai/internal/manifest/declares"
 )
 
 // Dirs lists the configuration directories. A file hides those of the same name in later directories.
@@ -24,12 +26,10 @@ func Key(name string) string {
 
 // Path returns the file in which gyrum saves a parameter. That of net.ipv4.ip_forward sorts first, because it resets other parameters.
 func Path(name string) string {
-	first := strings.ReplaceAll(strings.ReplaceAll(name, "/", "%"), Forward, "0-"+Forward)
-	return "/etc/sysctl.d/zz-gyrum-" + strings.ReplaceAll(first, "0-"+Forward+"_", Forward+"_") + ".conf"
+	const forward = declares.IPForward
+	first := strings.ReplaceAll(strings.ReplaceAll(name, "/", "%"), forward, "0-"+forward)
+	return "/etc/sysctl.d/zz-gyrum-" + strings.ReplaceAll(first, "0-"+forward+"_", forward+"_") + ".conf"
 }
-
-// Forward is the parameter that gyrum 0.3.0 saved in FormerPath.
-const Forward, FormerPath = "net.ipv4.ip_forward", "/etc/sysctl.d/zz-gyrum-" + Forward + ".conf"
 
 // Compact returns a value with single spaces between its words.
 func Compact(value string) string { return strings.Join(strings.Fields(value), " ") }

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"gyrum.ai/engine/catalog"
+	"gyrum.ai/internal/manifest/validate"
 	"gyrum.ai/internal/util/lazy"
 	"gyrum.ai/internal/util/tool"
 )
@@ -160,7 +160,7 @@ func excerpt(text string, hide func(string) string) []string {
 	}
 	slices.Reverse(lines)
 	for i, line := range lines {
-		characters := []rune(catalog.ConcealValues(line))
+		characters := []rune(validate.ConcealValues(line))
 		if len(characters) > maxLength {
 			characters = append(characters[:maxLength-1], '…')
 		}

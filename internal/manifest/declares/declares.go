@@ -117,3 +117,9 @@ func OwnsContent(res *drift.Resource) bool {
 	t := res.Traits()
 	return t.OwnsA(drift.File) || t.OwnsA(drift.Directory) || t.OwnsA(drift.Package)
 }
+
+// IPForward is the kernel parameter that gyrum 0.3.0 saved in FormerIPForwardFile.
+const (
+	IPForward           = "net.ipv4.ip_forward"
+	FormerIPForwardFile = "/etc/sysctl.d/zz-gyrum-" + IPForward + ".conf"
+)

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"gyrum.ai/internal/backend/sysctl"
+	"gyrum.ai/internal/manifest/declares"
 	"gyrum.ai/internal/manifest/document"
 	"gyrum.ai/internal/manifest/schema"
 )
@@ -131,7 +131,8 @@ func (c *Checker) MakeFields(n *document.Node, def *schema.Alt, at string) *docu
 				continue
 			}
 			// Hosts have installed catalogs with the former path.
-			isFormerPath := n.Str("name") == sysctl.Forward && f.Name == "file" && given.Text == sysctl.FormerPath
+			isFormerPath := n.Str("name") == declares.IPForward && f.Name == "file" &&
+				given.Text == declares.FormerIPForwardFile
 			if !isFormerPath {
 				c.At(given, document.RuleValue, at+"."+f.Name, "it is derived from other fields", "leave it out")
 				continue

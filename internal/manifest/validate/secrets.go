@@ -57,3 +57,17 @@ func SecretValue(name, text string) bool {
 
 // secretNames remembers for the names of values whether some of their values would be secrets.
 var secretNames sync.Map
+
+// assignment matches a name with its value, as in "password=x" and "token: x".
+var assignment = lazy.Regexp(`([A-Za-z_][A-Za-z0-9_.-]*)(["']?\s*[=:]\s*)("[^"]*"|'[^']*'|[^\s"',;]+)`)
+
+// ConcealValues is schema.Conceal for the output of other programs. It also removes the values of names such as password.
+func ConcealValues(message string) string {
+	return assignment().ReplaceAllStringFunc(schema.Conceal(message), func(found string) string {
+		parts := assignment().FindStringSubmatch(found)
+		if !IsLiteralSecret(strings.NewReplacer(".", "_", "-", "_").Replace(parts[1]), strings.Trim(parts[3], `"'`)) {
+			return found
+		}
+		return parts[1] + parts[2] + schema.NotPrinted
+	})
+}
