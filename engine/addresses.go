@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/record/runstate"
 	"gyrum.ai/internal/system/files"
 	"gyrum.ai/internal/system/livestate"
 	"gyrum.ai/internal/system/ports"
@@ -60,7 +59,7 @@ func (e *Engine) watchAddresses(actions []drift.ApplyInput) (after func()) {
 		for _, a := range actions {
 			_, name := a.Resource.Owned()
 			seen := switched{addresses: map[string]bool{}, others: with, pullsIn: e.Applied().StartedBy(name)}
-			seen.wasAtWork = runstate.Runs(a.Observation.Observed) && !e.isFinishedJob(name)
+			seen.wasAtWork = drift.IsRunning(a.Observation.Observed) && !e.isFinishedJob(name)
 			indirect := map[string]bool{} // those of Docker, systemd, or a unit that requires this one
 			for inode, address := range with {
 				switch {

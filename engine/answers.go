@@ -7,7 +7,6 @@ import (
 
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/record/livekind"
 	"gyrum.ai/internal/system/livestate"
 )
 
@@ -29,7 +28,7 @@ func (e *Engine) answerWarnings(ctx context.Context, s *plan.Step) []drift.Reaso
 // hasRotatedAnswer reports whether a resource answers a package's question with another secret than
 // at the last apply.
 func (e *Engine) hasRotatedAnswer(ctx context.Context, r *drift.Resource) bool {
-	isPassword := len(r.Secrets) > 0 && livestate.Field(r.Traits(), livekind.PackageInput) != ""
+	isPassword := len(r.Secrets) > 0 && livestate.Field(r.Traits(), drift.LivePackageInput) != ""
 	if !isPassword || e.tape != nil || !e.hasBaseline() {
 		return false
 	}
@@ -45,7 +44,7 @@ func (e *Engine) hasRotatedAnswer(ctx context.Context, r *drift.Resource) bool {
 // lacksAnswer returns the installed package that has not read the input which a resource declares
 // for it, or "". A command that follows the action may make the package read it.
 func (e *Engine) lacksAnswer(s *plan.Step) string {
-	field := livestate.Field(s.Resource.Traits(), livekind.PackageInput)
+	field := livestate.Field(s.Resource.Traits(), drift.LivePackageInput)
 	isBlocked := s.Decision != nil && s.Decision.Severity == drift.SeverityError
 	if field == "" || isBlocked || !bytes.Contains(s.Observation.Facts, []byte(`"unread":true`)) {
 		return ""

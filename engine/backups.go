@@ -13,7 +13,6 @@ import (
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/effect/backups"
 	"gyrum.ai/internal/manifest/declares"
-	"gyrum.ai/internal/record/problem"
 	"gyrum.ai/internal/util/tool"
 )
 
@@ -128,7 +127,7 @@ func failedBackup(ctx context.Context, timer string) []drift.Reason {
 	job, err := answer()
 	if err != nil {
 		text := "it is unknown whether the last backup has succeeded: " + err.Error()
-		return []drift.Reason{{Code: problem.Uncertain, Text: text}}
+		return []drift.Reason{{Code: drift.Uncertain, Text: text}}
 	}
 	if job == "" {
 		return nil
@@ -136,13 +135,13 @@ func failedBackup(ctx context.Context, timer string) []drift.Reason {
 
 	const text = "the last run of the backup %s has failed; remove the cause that journalctl -u %[2]s shows, " +
 		"and run systemctl start %[2]s"
-	return []drift.Reason{{Code: problem.BackupFailed, Text: fmt.Sprintf(text, job, tool.ShellQuote(job))}}
+	return []drift.Reason{{Code: drift.BackupFailed, Text: fmt.Sprintf(text, job, tool.ShellQuote(job))}}
 }
 
 // missedDatabases returns a problem for each database without a backup whose loss is not accepted.
 func (e *Engine) missedDatabases(declared []backups.Declared) (all []drift.Reason) {
 	for _, db := range backups.Missed("", declared) {
-		if problem.Accepted(e.declared.AcceptedDifferences()).AcceptsLoss(db.Dir) {
+		if drift.Accepted(e.declared.AcceptedDifferences()).AcceptsLoss(db.Dir) {
 			continue
 		}
 
@@ -151,7 +150,7 @@ func (e *Engine) missedDatabases(declared []backups.Declared) (all []drift.Reaso
 			text = "no backup has the stopped database in %s; delete it if it is obsolete, or else start and dump it"
 		}
 		text += `, or accept its loss with "data:%[1]s" in accepted_differences`
-		all = append(all, drift.Reason{Code: problem.NotBackedUp, Text: fmt.Sprintf(text, db.Dir)})
+		all = append(all, drift.Reason{Code: drift.NotBackedUp, Text: fmt.Sprintf(text, db.Dir)})
 	}
 	return all
 }

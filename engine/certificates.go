@@ -11,7 +11,6 @@ import (
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/format/certfile"
-	"gyrum.ai/internal/record/problem"
 	"gyrum.ai/internal/system/files"
 )
 
@@ -97,7 +96,7 @@ func (e *Engine) certificateWarnings(ctx context.Context, s *plan.Step) []drift.
 		return []drift.Reason{{Code: "certificate-expired", Text: text}}
 	case !writes && raw != nil && certfile.First(raw) == nil:
 		text := r.Text("path") + " no longer has a certificate; restore or renew it"
-		return []drift.Reason{{Code: problem.CertificateLost, Text: text}}
+		return []drift.Reason{{Code: drift.CertificateLost, Text: text}}
 	}
 	return nil
 }

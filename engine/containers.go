@@ -14,7 +14,6 @@ import (
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/format/unitfile"
 	"gyrum.ai/internal/manifest/declares"
-	"gyrum.ai/internal/record/problem"
 	"gyrum.ai/internal/record/verdict"
 	"gyrum.ai/internal/system/docker"
 	"gyrum.ai/internal/system/livestate"
@@ -118,7 +117,7 @@ func movedData(s *plan.Step) (all []drift.Reason) {
 	var project compose.Reply
 	_ = json.Unmarshal(s.Observation.Facts, &project) // one that was not observed has no facts
 	for _, text := range project.MovedData {
-		all = append(all, drift.Reason{Code: problem.DataMoved, Text: text})
+		all = append(all, drift.Reason{Code: drift.DataMoved, Text: text})
 	}
 	return all
 }

@@ -10,9 +10,8 @@ import (
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/status"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/record/origin"
+	"gyrum.ai/internal/history/withheld"
 	"gyrum.ai/internal/record/rundiff"
-	"gyrum.ai/internal/record/secretdigest"
 	"gyrum.ai/internal/record/state"
 	"gyrum.ai/internal/system/files"
 	"gyrum.ai/internal/system/fsys"
@@ -67,7 +66,7 @@ func (e *Engine) diffOf(ctx context.Context, id string) (rundiff.Diff, bool) {
 		return d, false
 	case errors.Is(err, host.ErrSecretContent), errors.Is(err, host.ErrOnceSecret):
 		d.Remark = err.Error()
-	case errors.Is(err, secretdigest.ErrNotRecorded), errors.Is(err, secretdigest.ErrTooLarge):
+	case errors.Is(err, withheld.ErrNotRecorded), errors.Is(err, withheld.ErrTooLarge):
 		d.Remark = "no diff was kept, because the scheduled check could not search the edit for secrets"
 	case err != nil:
 		d.Remark = "no diff was kept, because the contents could not be compared"
@@ -106,7 +105,7 @@ func (e *Engine) keepDiffs(system fsys.FS, run string, diffs []rundiff.Diff) err
 func (e *Engine) newEdits(system fsys.ReadFS, report *drift.Report) []drift.Item {
 	var edited []drift.Item
 	for _, it := range report.Items {
-		if origin.IsEdit(it.Origin) {
+		if drift.IsManualEdit(it.Origin) {
 			edited = append(edited, it)
 		}
 	}

@@ -13,7 +13,7 @@ import (
 	"gyrum.ai/engine/plugin/tape"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/format/passwd"
-	"gyrum.ai/internal/manifest/implied"
+	"gyrum.ai/internal/manifest/declares"
 	"gyrum.ai/internal/system/files"
 	"gyrum.ai/internal/util/canonical"
 	"gyrum.ai/internal/util/subpath"
@@ -23,15 +23,15 @@ import (
 
 // addHomes adds the directories of the users with create_home and without home.
 func (e *Engine) addHomes() {
-	if !slices.ContainsFunc(e.target.Resources, implied.HasOpenHome) {
+	if !slices.ContainsFunc(e.target.Resources, declares.HasOpenHome) {
 		return
 	}
 
 	reader := e.newReader(e.target.Resources)
 	defer reader.Forget()
 	onHost := func(user string) string { return askHome(context.Background(), reader, user) }
-	e.declared.Resources = implied.Complete(e.declared.Resources, onHost)
-	e.target.Resources = implied.Complete(e.target.Resources, onHost)
+	e.declared.Resources = declares.CompleteImplied(e.declared.Resources, onHost)
+	e.target.Resources = declares.CompleteImplied(e.target.Resources, onHost)
 }
 
 // askHome returns the home that a user has or will get, or "". Its resource reports an error.
@@ -43,7 +43,7 @@ func askHome(ctx context.Context, reader *host.Reader, user string) string {
 
 // withRecordedHomes is addHomes for a tape.
 func withRecordedHomes(resources []drift.Resource, t *tape.Tape) []drift.Resource {
-	return implied.Complete(resources, func(user string) string {
+	return declares.CompleteImplied(resources, func(user string) string {
 		for _, x := range t.Exchanges {
 			if x.Capability == "user_entry" && canonical.Members(x.Request).Text("name") == user {
 				return homeIn(x.Reply)

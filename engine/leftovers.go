@@ -13,10 +13,8 @@ import (
 	"gyrum.ai/engine/plugin"
 	"gyrum.ai/engine/undo"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/format/authorizedkeys"
+	"gyrum.ai/internal/format/sshdconfig"
 	"gyrum.ai/internal/record/leftover"
-	"gyrum.ai/internal/record/problem"
-	"gyrum.ai/internal/record/runstate"
 	"gyrum.ai/internal/util/canonical"
 )
 
@@ -71,9 +69,9 @@ func (e *Engine) Leftovers(ctx context.Context) (leftover.Report, error) {
 	}
 
 	fields, unread := e.droppedFields()
-	accepted := problem.Accepted(e.declared.AcceptedDifferences())
+	accepted := drift.Accepted(e.declared.AcceptedDifferences())
 	report.Access = slices.DeleteFunc(append(report.Access, fields...), func(a leftover.Access) bool {
-		return accepted.Reason(problem.DroppedAccess, a.ID) != ""
+		return accepted.Reason(drift.DroppedAccess, a.ID) != ""
 	})
 	return report, errors.Join(err, unread)
 }
@@ -193,7 +191,7 @@ func (e *Engine) isInDeclaredFile(key *drift.Resource, declared func() func(drif
 		return false
 	}
 
-	blob := authorizedkeys.Blob(key.Text("key"))
+	blob := sshdconfig.KeyBlob(key.Text("key"))
 	hasKey := func(r drift.Resource) bool {
 		isThere := blob != "" && r.Text("state") != "absent" && strings.Contains(r.Text("line")+r.Text("block"), blob)
 		return isThere && e.nameOf(r.Owned()) == e.nameOf(drift.File, file)
@@ -230,11 +228,11 @@ func (l look) effect() effect {
 	switch {
 	case !l.isDecided:
 		return mayWork
-	case l.decision != nil && l.decision.Reason.Code == problem.GroupRetained:
+	case l.decision != nil && l.decision.Reason.Code == drift.GroupRetained:
 		return isRetained
 	case isMatch(l.decision) || l.decision.Reason.Code == "program-missing":
 		return isGone
-	case l.Resource.Traits().OwnsA(drift.Unit) && !runstate.Runs(l.Observation.Observed):
+	case l.Resource.Traits().OwnsA(drift.Unit) && !drift.IsRunning(l.Observation.Observed):
 		return isGone
 	case l.decision.Reason.Code == "server-stopped" || string(observed.Get("login")) == "false" || string(observed.Get("locked")) == "true":
 		return isDormant

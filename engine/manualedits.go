@@ -6,7 +6,6 @@ import (
 
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/record/manualedit"
-	"gyrum.ai/internal/record/origin"
 )
 
 // ManualEdits returns the resources in the report of a check that were edited on the host, with what the host has in their place.
@@ -22,16 +21,16 @@ func (e *Engine) ManualEdits(ctx context.Context, report *drift.Report, named []
 		}
 
 		refusal := ""
-		isUnknown := item.Origin == origin.Unknown || item.Origin == origin.New || item.Origin == ""
+		isUnknown := item.Origin == drift.OriginUnknown || item.Origin == drift.OriginNew || item.Origin == ""
 		switch {
 		case item.Severity == drift.SeverityError && item.Blocked == "":
 			refusal = "it could not be observed: " + item.Reason.Text
 		case item.Severity == drift.SeverityWarn || len(item.BecauseOf) > 0 && item.Origin == "":
-		case item.Origin == origin.Host, isUnknown && isNamed:
+		case item.Origin == drift.OriginHost, isUnknown && isNamed:
 			edits = append(edits, e.reader.ManualEdit(ctx, &res, item, plain))
-		case item.Origin == origin.Both:
+		case item.Origin == drift.OriginBoth:
 			refusal = "the catalog has changed too; merge the two changes by hand, or revert the catalog's and try again"
-		case item.Origin == origin.Unknown:
+		case item.Origin == drift.OriginUnknown:
 			refusal = "gyrum has no record of it being in sync, so the catalog may have changed; name it in the command to take the host's version"
 		case isNamed:
 			refusal = "the difference comes from a change of the catalog, not from an edit on the host"

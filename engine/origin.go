@@ -12,7 +12,6 @@ import (
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/engine/plugin"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/record/origin"
 	"gyrum.ai/internal/system/livestate"
 	"gyrum.ai/internal/util/canonical"
 )
@@ -172,7 +171,7 @@ func (e *Engine) setOrigins(ctx context.Context, checked []*plan.Step) {
 	switch {
 	case err != nil:
 		for _, s := range differing {
-			s.Origin = origin.Unknown
+			s.Origin = drift.OriginUnknown
 		}
 	case b.Serial == "":
 		e.setOriginsByStatus(differing)
@@ -251,7 +250,7 @@ func (f *originFinder) setOrigins(ctx context.Context, differing []*plan.Step) {
 		redeclared := record.Declaration != baseline.DeclarationOf(&s.Resource)
 		switch {
 		case !observed && redeclared:
-			s.Origin = origin.Unknown
+			s.Origin = drift.OriginUnknown
 		case match: // if the declaration is the same, another one has changed, such as that of a file in an exclusive directory
 			s.Origin = originOfMatch(record)
 		default:
@@ -264,29 +263,29 @@ func (f *originFinder) setOrigins(ctx context.Context, differing []*plan.Step) {
 // the earlier state by hand.
 func originOfMatch(record baseline.Record) string {
 	if record.Outdated {
-		return origin.Unknown
+		return drift.OriginUnknown
 	}
-	return origin.Catalog
+	return drift.OriginCatalog
 }
 
 // originOfEdit returns the origin of a difference on a host that does not match its record.
 func originOfEdit(record baseline.Record, redeclared bool) string {
 	switch {
 	case record.Touched:
-		return origin.Unknown
+		return drift.OriginUnknown
 	case redeclared:
-		return origin.Both
+		return drift.OriginBoth
 	}
-	return origin.Host
+	return drift.OriginHost
 }
 
 // decide sets the origin of a step, unless that takes another observation. It reports whether it has decided.
 func (f *originFinder) decide(ctx context.Context, s *plan.Step) bool {
 	record, known := f.records[s.Resource.ID]
 	if !known {
-		s.Origin = origin.New
+		s.Origin = drift.OriginNew
 		if f.applied.WasChangedUnseen(s.Resource.ID) {
-			s.Origin = origin.Unknown
+			s.Origin = drift.OriginUnknown
 		}
 		return true
 	}
@@ -296,7 +295,7 @@ func (f *originFinder) decide(ctx context.Context, s *plan.Step) bool {
 	switch {
 	case !mayBeEdited(s, record):
 		if redeclared {
-			s.Origin = origin.Catalog
+			s.Origin = drift.OriginCatalog
 		}
 	case redeclared && record.Secrets != nil && (!sameSecrets || record.Content != nil):
 		s.Origin = f.originBySecretFile(ctx, s, record)
@@ -323,11 +322,11 @@ func (f *originFinder) originBySecretFile(ctx context.Context, s *plan.Step, rec
 	_ = json.Unmarshal(s.Observation.Observed, &is)
 	switch {
 	case record.Secrets.File == "":
-		return origin.Unknown
+		return drift.OriginUnknown
 	case record.Secrets.File == file && was == is:
 		return originOfMatch(record)
 	case s.Resource.Traits().Shared: // another part of the file may have changed
-		return origin.Unknown
+		return drift.OriginUnknown
 	}
 	return originOfEdit(record, true)
 }

@@ -9,7 +9,7 @@ import (
 
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/format/systemdpath"
+	"gyrum.ai/internal/format/unitfile"
 	"gyrum.ai/internal/record/verdict"
 	"gyrum.ai/internal/system/pkgdb"
 )
@@ -68,7 +68,7 @@ func (e *Engine) belongsTo(ctx context.Context, it drift.Item, service string) b
 }
 
 func (e *Engine) isFileOf(ctx context.Context, file, service string) bool {
-	return systemdpath.Defines(file, service) || e.reader.ServiceReads(ctx, service, file)
+	return unitfile.Defines(file, service) || e.reader.ServiceReads(ctx, service, file)
 }
 
 // filesOfPackage returns the configuration files and the unit files of an installed package.
@@ -81,7 +81,7 @@ func (e *Engine) filesOfPackage(name string) (files []string) {
 		e.logError(err)
 		for file := range strings.SplitSeq(string(raw), "\n") {
 			isConfiguration := strings.HasPrefix(file, "/etc/") && path.Dir(file) != "/etc"
-			if isConfiguration || systemdpath.Holds(file) {
+			if isConfiguration || unitfile.Holds(file) {
 				files = append(files, file)
 			}
 		}

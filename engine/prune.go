@@ -18,7 +18,7 @@ import (
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/engine/undo"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/format/systemdpath"
+	"gyrum.ai/internal/format/unitfile"
 	"gyrum.ai/internal/system/livestate"
 	"gyrum.ai/internal/util/canonical"
 	"gyrum.ai/internal/util/subpath"
@@ -137,7 +137,7 @@ func stopsBefore(removal *drift.Resource, resources []drift.Resource) (ids []str
 			continue
 		}
 		owned, name := r.Owned()
-		if owned == drift.Unit && systemdpath.Defines(file, name) || livestate.IsProject(r) && subpath.Below(file, r.Text("path")) {
+		if owned == drift.Unit && unitfile.Defines(file, name) || livestate.IsProject(r) && subpath.Below(file, r.Text("path")) {
 			ids = append(ids, r.ID)
 		}
 	}

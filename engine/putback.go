@@ -10,7 +10,6 @@ import (
 	"gyrum.ai/engine/apply"
 	"gyrum.ai/engine/host"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/record/runstate"
 	"gyrum.ai/internal/record/verdict"
 	"gyrum.ai/internal/system/livestate"
 	"gyrum.ai/internal/util/canonical"
@@ -145,7 +144,7 @@ func (e *Engine) returningServices(result *apply.Result) map[string]string {
 	// systemd starts what a returning unit pulls in. Without a record, no later apply would stop that.
 	var pulledIn []string
 	for _, it := range result.After.Items {
-		if runstate.IsDown(it.Reason.Code) {
+		if drift.IsDown(it.Reason.Code) {
 			pulledIn = append(pulledIn, e.Applied().StartedBy(unitOf(it))...)
 		}
 	}
@@ -171,7 +170,7 @@ func hasFailed(result *apply.Result, ids ...string) bool {
 	}
 	isBroken := func(f *verdict.Finding) bool { return slices.Contains(ids, f.Resource) }
 	isLeft := func(it drift.Item) bool {
-		isOnlyOutdated := it.Result == nil && runstate.Runs(it.Observed) && !runstate.IsDown(it.Reason.Code)
+		isOnlyOutdated := it.Result == nil && drift.IsRunning(it.Observed) && !drift.IsDown(it.Reason.Code)
 		return slices.Contains(ids, it.Resource.ID) && !isOnlyOutdated
 	}
 	return slices.ContainsFunc(unfinishedItems(result), isLeft) || slices.ContainsFunc(result.After.Broken(), isBroken)
@@ -218,7 +217,7 @@ func servicesDown(after *drift.Report) (services []string) {
 // wasToStart reports whether an item is about a unit or a project that is to run, and did not.
 func (e *Engine) wasToStart(it drift.Item) bool {
 	r := e.resourceOfItem(it)
-	return isService(&r) && runstate.IsToStart(r.Text("state"), it.Observed)
+	return isService(&r) && drift.IsToStart(r.Text("state"), it.Observed)
 }
 
 // concerns reports whether an item is at or below the path of a removal, or is about a service that

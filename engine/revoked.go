@@ -11,10 +11,9 @@ import (
 	"gyrum.ai/engine/baseline"
 	"gyrum.ai/engine/undo"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/format/authorizedkeys"
-	"gyrum.ai/internal/history/kinds"
+	"gyrum.ai/internal/format/sshdconfig"
+	"gyrum.ai/internal/history"
 	"gyrum.ai/internal/record/leftover"
-	"gyrum.ai/internal/record/problem"
 	"gyrum.ai/internal/util/lazy"
 )
 
@@ -28,8 +27,8 @@ func (e *Engine) accessOfCopy(r undo.Remains) leftover.Access {
 	}
 
 	now, _ := e.Resource(access.ID) // a missing one has no key
-	present := authorizedkeys.Blob(now.Text("key"))
-	if present != "" && present != authorizedkeys.Blob(r.Earlier.Text("key")) {
+	present := sshdconfig.KeyBlob(now.Text("key"))
+	if present != "" && present != sshdconfig.KeyBlob(r.Earlier.Text("key")) {
 		access.EarlierKey = r.Earlier.Text("key")
 	}
 	return access
@@ -48,7 +47,7 @@ func (e *Engine) ignoredCopies(ctx context.Context, remains []undo.Remains, copi
 
 		name := fmt.Sprint("revoked-copy-", i)
 		declared, _ := json.Marshal(map[string]string{ // texts can be encoded
-			"type": kinds.KeyType, "id": kinds.KeyType + ":" + place.Account + "#" + name,
+			"type": history.KeyType, "id": history.KeyType + ":" + place.Account + "#" + name,
 			"user": place.Account, "name": name, "key": place.Line, "state": "present",
 		})
 		keys = append(keys, baseline.ResourceOf(declared))
@@ -57,7 +56,7 @@ func (e *Engine) ignoredCopies(ctx context.Context, remains []undo.Remains, copi
 
 	for n, look := range e.observeEarlier(ctx, keys) {
 		if look.decision != nil &&
-			slices.Contains([]string{problem.KeyIgnored, problem.Overruled}, look.decision.Reason.Code) {
+			slices.Contains([]string{drift.KeyIgnored, drift.Overruled}, look.decision.Reason.Code) {
 			ignored = append(ignored, asked[n])
 		}
 	}

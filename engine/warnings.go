@@ -12,10 +12,9 @@ import (
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/internal/backend/nftables"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/format/systemdpath"
-	"gyrum.ai/internal/history/kinds"
+	"gyrum.ai/internal/format/unitfile"
+	"gyrum.ai/internal/history"
 	"gyrum.ai/internal/manifest/declares"
-	"gyrum.ai/internal/record/problem"
 	"gyrum.ai/internal/util/lazy"
 )
 
@@ -36,7 +35,7 @@ func (e *Engine) warningsOf(ctx context.Context, s *plan.Step) []drift.Reason {
 	}
 
 	return slices.DeleteFunc(slices.Concat(all, declared, e.dropInWarnings(s)), func(w drift.Reason) bool {
-		return w.Code == problem.SkippedFile && e.declared.AllowsSkipping(&s.Resource)
+		return w.Code == drift.SkippedFile && e.declared.AllowsSkipping(&s.Resource)
 	})
 }
 
@@ -49,7 +48,7 @@ func (e *Engine) declarationWarnings(r *drift.Resource) (all []drift.Reason) {
 	remedy := misnamedDropIn(r)
 	if remedy != "" {
 		text := "systemd does not read this file as a drop-in; " + remedy
-		all = append(all, drift.Reason{Code: problem.SkippedFile, Text: text})
+		all = append(all, drift.Reason{Code: drift.SkippedFile, Text: text})
 	}
 
 	const ignored = "field-ignored"
@@ -70,7 +69,7 @@ func (e *Engine) declarationWarnings(r *drift.Resource) (all []drift.Reason) {
 // isOverruled implements plan.Options.IsOverruled. modprobe does not say which file has a line, so
 // the plugin of a kernel module cannot know whether that is declared.
 func (e *Engine) isOverruled(r *drift.Resource) bool {
-	return kinds.Of(r) == kinds.KernelSetting && declares.ConfiguresModule(e.target.Resources, r.Text("module"))
+	return history.KindOf(r) == history.KernelSetting && declares.ConfiguresModule(e.target.Resources, r.Text("module"))
 }
 
 // dropInWarnings returns the warnings about undeclared files that change a unit.
@@ -92,7 +91,7 @@ func (e *Engine) dropInWarnings(s *plan.Step) (all []drift.Reason) {
 		case e.hidesDeclaredFile(file):
 			text := "the undeclared " + file +
 				" replaces the declared unit file; declare it as a file with state: absent"
-			all = append(all, drift.Reason{Code: problem.Overridden, Text: text})
+			all = append(all, drift.Reason{Code: drift.Overridden, Text: text})
 		default:
 			all = append(all, drift.Reason{Code: reasonDropIn, Text: "an undeclared file replaces the unit's own: " + file + advice})
 		}
@@ -107,7 +106,7 @@ func (e *Engine) dropInWarnings(s *plan.Step) (all []drift.Reason) {
 func (e *Engine) hidesDeclaredFile(file string) bool {
 	return slices.ContainsFunc(e.target.Resources, func(r drift.Resource) bool {
 		_, owned := r.Owned()
-		return r.Content != nil && path.Base(owned) == path.Base(file) && systemdpath.Holds(owned)
+		return r.Content != nil && path.Base(owned) == path.Base(file) && unitfile.Holds(owned)
 	})
 }
 
@@ -151,15 +150,15 @@ var unitSection = lazy.Regexp(`(?m)^\[(Unit|Service|Socket|Timer|Mount|Automount
 func misnamedDropIn(r *drift.Resource) string {
 	_, file := r.Owned()
 	dir := path.Dir(file)
-	if r.Content == nil || r.Content.Open == nil || !systemdpath.Holds(dir) {
+	if r.Content == nil || r.Content.Open == nil || !unitfile.Holds(dir) {
 		return ""
 	}
-	mayBeLinked := systemdpath.IsUnit(path.Base(file)) && path.Ext(dir) != ".d"
+	mayBeLinked := unitfile.IsUnit(path.Base(file)) && path.Ext(dir) != ".d"
 	if mayBeLinked || declares.IsSetAside(file) {
 		return ""
 	}
 	of, hasSuffix := strings.CutSuffix(path.Base(dir), ".d")
-	isForUnits := hasSuffix && !systemdpath.Holds(path.Dir(dir)) && (systemdpath.IsUnit(of) || !strings.Contains(of, ".") && systemdpath.IsUnit("any."+of))
+	isForUnits := hasSuffix && !unitfile.Holds(path.Dir(dir)) && (unitfile.IsUnit(of) || !strings.Contains(of, ".") && unitfile.IsUnit("any."+of))
 	if isForUnits && path.Ext(file) == ".conf" {
 		return ""
 	}

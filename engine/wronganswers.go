@@ -8,7 +8,6 @@ import (
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/host/health"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/record/runstate"
 	"gyrum.ai/internal/record/verdict"
 )
 
@@ -39,7 +38,7 @@ func (e *Engine) passingProbes(ctx context.Context, plan *drift.Report) map[stri
 	for _, it := range plan.Items {
 		r := e.resourceOfItem(it)
 		probe, _ := host.HealthOf(&r) // the plan reports the error
-		mayPass := probe != nil && probe.HTTP != "" && runstate.Runs(it.Observed)
+		mayPass := probe != nil && probe.HTTP != "" && drift.IsRunning(it.Observed)
 		if mayPass && prober.Probe(ctx, *probe, nil) == nil {
 			passing[r.ID] = *probe
 		}

@@ -12,7 +12,6 @@ import (
 	"gyrum.ai/app/ui/text"
 	"gyrum.ai/engine"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/record/origin"
 )
 
 // Differing is a resource that the catalog declared before adopt ran, and that is not in sync.
@@ -79,9 +78,9 @@ func PrintDiffering(w io.Writer, found []Differing, command string) {
 	}
 	fmt.Fprintln(w, "declared already, but different on this machine, so the next apply changes them:")
 	for _, d := range found {
-		fmt.Fprintln(w, "  "+text.Clean(d.Resource+": "+cmp.Or(origin.Describe(d.Origin), d.Reason)))
+		fmt.Fprintln(w, "  "+text.Clean(d.Resource+": "+cmp.Or(drift.DescribeOrigin(d.Origin), d.Reason)))
 	}
-	if slices.ContainsFunc(found, func(d Differing) bool { return d.Origin == origin.Host }) {
+	if slices.ContainsFunc(found, func(d Differing) bool { return d.Origin == drift.OriginHost }) {
 		fmt.Fprintf(w, "  %s --drift takes manual edits into the catalog\n", command)
 	}
 }

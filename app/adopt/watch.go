@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"gyrum.ai/app/discover"
-	"gyrum.ai/app/rehearse/reads"
+	"gyrum.ai/app/rehearse"
 	"gyrum.ai/app/rehearse/watched"
 )
 
@@ -50,7 +50,7 @@ func (t *Target) watchedHost(adoptCommand string) (watched.Host, error) {
 }
 
 // adoptUnprovided puts each file into the role of the first service that reads it.
-func (t *Target) adoptUnprovided(ctx context.Context, result *Result, all []reads.Unprovided, own []string) {
+func (t *Target) adoptUnprovided(ctx context.Context, result *Result, all []rehearse.Unprovided, own []string) {
 	byRole := map[string][]string{}
 	taken := map[string]bool{}
 	for _, u := range all {
@@ -85,7 +85,7 @@ func (t *Target) adoptUnprovided(ctx context.Context, result *Result, all []read
 	}
 }
 
-func (t *Target) addInputs(result *Result, host watched.Host, all []reads.MissingInput) error {
+func (t *Target) addInputs(result *Result, host watched.Host, all []rehearse.MissingInput) error {
 	root, err := t.OpenCatalog()
 	if err != nil {
 		return err

@@ -8,8 +8,8 @@ import (
 
 	"gyrum.ai/app/discover"
 	"gyrum.ai/app/rehearse/hostscan"
+	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/effect/backups"
-	"gyrum.ai/internal/record/problem"
 )
 
 // WithoutBackup returns the data on this machine that no backup covers, as Adopt lists it, and the failed queries that may hide more. It
@@ -41,7 +41,7 @@ func (t *Target) WithoutBackup(ctx context.Context, accepted map[string]string, 
 	return omitted, err
 }
 
-func lacksBackup(o discover.Omission, covered *backups.Coverage, accepted problem.Accepted) bool {
+func lacksBackup(o discover.Omission, covered *backups.Coverage, accepted drift.Accepted) bool {
 	if o.Reason != discover.Data {
 		// Containers are of the kind Unit.
 		mayHideData := func(kind hostscan.Kind) bool { return o.What == unread(hostscan.Unknown{Kind: kind}).What }

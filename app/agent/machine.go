@@ -14,11 +14,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"gyrum.ai/app/agent/watch"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/host/systemd"
 	"gyrum.ai/engine/journal"
-	"gyrum.ai/engine/pause"
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/engine/plugin/tape"
 	"gyrum.ai/engine/status"
@@ -71,11 +69,11 @@ type thisMachine struct {
 	watched []engine.Watched
 	// differ is what was not as declared at the last check.
 	differ []drift.Item
-	files  *watch.Watcher
+	files  *watcher
 	units  *systemd.Listener
 	// looked lists the files that checks have looked at. inputs watches those that no resource manages.
 	looked func() []string
-	inputs *watch.Watcher
+	inputs *watcher
 	due    *Due
 	found  Found
 	// recording is the id of the last check that the agent has recorded, or is about to record.
@@ -125,7 +123,7 @@ func (m *thisMachine) Watch(ctx context.Context, due *Due) error {
 }
 
 func (m *thisMachine) watchFiles(due *Due) error {
-	files, err := watch.New(due.Everything)
+	files, err := newWatcher(due.Everything)
 	if err != nil {
 		return err
 	}
@@ -143,7 +141,7 @@ func (m *thisMachine) watchFiles(due *Due) error {
 	for _, dir := range []string{"/etc/systemd/system", "/run/systemd/system", "/usr/local/lib/systemd/system", "/usr/lib/systemd/system"} {
 		files.Tree(dir, due.Host)
 	}
-	files.Path(pause.File(m.StateDir()), func() { due.Everything("a pause began or ended") })
+	files.Path(status.PauseFile(m.StateDir()), func() { due.Everything("a pause began or ended") })
 	recorded := m.recordedByOthers()
 	files.Path(status.File(m.StateDir()), func() {
 		if why := recorded(); why != "" {
@@ -210,7 +208,7 @@ func (m *thisMachine) recordedByOthers() func() (what string) {
 
 // watchInputs watches what a check of everything has looked at although no resource manages it, such as the settings of a unit.
 func (m *thisMachine) watchInputs() error {
-	inputs, err := watch.New(m.due.Everything)
+	inputs, err := newWatcher(m.due.Everything)
 	if err != nil {
 		return err
 	}
@@ -342,7 +340,7 @@ func (m *thisMachine) Plan(ctx context.Context) (Apply, error) {
 	if pkgdb.Open("/").Busy() {
 		return Apply{Waits: "another process is installing packages", Again: waitForOthers}, nil
 	}
-	if paused, err := pause.Read(fsys.System("/"), m.StateDir(), time.Now()); err != nil {
+	if paused, err := status.ReadPause(fsys.System("/"), m.StateDir(), time.Now()); err != nil {
 		return Apply{}, err
 	} else if paused != nil {
 		return Apply{Waits: "the host is paused: " + paused.Reason, Again: time.Until(paused.Until) + time.Second}, nil
@@ -430,7 +428,7 @@ func startWith(ctx context.Context, unit, instance, dir, variables string) error
 
 // Close implements Host.
 func (m *thisMachine) Close() {
-	for _, w := range []*watch.Watcher{m.files, m.inputs} {
+	for _, w := range []*watcher{m.files, m.inputs} {
 		if w != nil {
 			w.Close()
 		}

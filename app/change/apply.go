@@ -8,7 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"gyrum.ai/app/change/chroot"
 	"gyrum.ai/app/change/local"
 	"gyrum.ai/app/ui/exit"
 	"gyrum.ai/app/ui/text"
@@ -36,7 +35,7 @@ func (r *run) apply(ctx context.Context, c engine.Config) (failed error) {
 	defer e.Close()
 	r.outcome.Engine = e
 	if c.Image { // a policy-rc.d that the host declares is left to its resource
-		end, err := chroot.Begin(!slices.ContainsFunc(e.Target().Resources, func(r drift.Resource) bool { return r.Text("path") == chroot.Policy }))
+		end, err := BeginChroot(!slices.ContainsFunc(e.Target().Resources, func(r drift.Resource) bool { return r.Text("path") == PolicyProgram }))
 		if err != nil {
 			return err
 		}

@@ -10,7 +10,6 @@ import (
 
 	"gyrum.ai/engine"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/record/origin"
 	"gyrum.ai/internal/util/canonical"
 	"gyrum.ai/internal/util/tool"
 )
@@ -85,21 +84,21 @@ func editsIn(items []drift.Item) (k KeptEdits) {
 		id := it.Resource.ID
 		from := it.Origin
 		if !hasRecords && len(it.BecauseOf) == 0 {
-			from = origin.Unknown
+			from = drift.OriginUnknown
 		}
 
 		closed := closedFields(it)
 		isRevoked := removes(it) || len(closed) > 0 && !changesMore(it, closed)
 		switch {
-		case isRevoked && origin.IsEdit(from):
+		case isRevoked && drift.IsManualEdit(from):
 			k.Revoked = append(k.Revoked, id)
 		case isRevoked:
-		case len(closed) > 0 && origin.IsEdit(from): // another edit may be what keeps somebody out
+		case len(closed) > 0 && drift.IsManualEdit(from): // another edit may be what keeps somebody out
 			k.conflicts = append(k.conflicts, conflict(id, "reopened on the host, and edited in other ways too"))
-		case from == origin.Host:
+		case from == drift.OriginHost:
 			k.IDs = append(k.IDs, id)
-		case from == origin.Both, from == origin.Unknown && overwrites(it):
-			k.conflicts = append(k.conflicts, conflict(id, origin.Describe(from)))
+		case from == drift.OriginBoth, from == drift.OriginUnknown && overwrites(it):
+			k.conflicts = append(k.conflicts, conflict(id, drift.DescribeOrigin(from)))
 		}
 	}
 	return k

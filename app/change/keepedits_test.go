@@ -12,7 +12,6 @@ import (
 	"gyrum.ai/engine/status"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/format/certfile/certtest"
-	"gyrum.ai/internal/record/origin"
 )
 
 func keepingEdits() change.Request {
@@ -85,19 +84,19 @@ func TestKeepEditsSortsItems(t *testing.T) {
 		declared, observed string
 		want               string
 	}{
-		"deleted account":        {origin.Host, drift.Write, "missing", `{"locked":true}`, "null", "kept"},
-		"password":               {origin.Host, drift.Write, "", `{"locked":true}`, `{"locked":true}`, "kept"},
-		"unlocked":               {origin.Host, drift.Write, "", `{"locked":true}`, `{"locked":false}`, "not kept"},
-		"unlocked without sudo":  {origin.Host, drift.Write, "", `{"groups":["sudo"],"locked":true}`, "{}", "nothing"},
-		"expiry lifted":          {origin.Host, drift.Write, "", `{"expires":"2020-01-01"}`, "{}", "not kept"},
-		"expiry set":             {origin.Host, drift.Write, "", `{"expires":"never"}`, "{}", "kept"},
-		"granted again":          {origin.Host, drift.Write, "", `{"privileges":[]}`, "{}", "not kept"},
-		"edited and removed":     {origin.Both, drift.Remove, "", `{"state":"absent"}`, "{}", "not kept"},
-		"unknown, overwrites":    {origin.Unknown, drift.Write, "", "{}", "{}", "nothing was changed"},
-		"unknown, creates":       {origin.Unknown, drift.Write, "missing", "{}", "null", ""},
+		"deleted account":        {drift.OriginHost, drift.Write, "missing", `{"locked":true}`, "null", "kept"},
+		"password":               {drift.OriginHost, drift.Write, "", `{"locked":true}`, `{"locked":true}`, "kept"},
+		"unlocked":               {drift.OriginHost, drift.Write, "", `{"locked":true}`, `{"locked":false}`, "not kept"},
+		"unlocked without sudo":  {drift.OriginHost, drift.Write, "", `{"groups":["sudo"],"locked":true}`, "{}", "nothing"},
+		"expiry lifted":          {drift.OriginHost, drift.Write, "", `{"expires":"2020-01-01"}`, "{}", "not kept"},
+		"expiry set":             {drift.OriginHost, drift.Write, "", `{"expires":"never"}`, "{}", "kept"},
+		"granted again":          {drift.OriginHost, drift.Write, "", `{"privileges":[]}`, "{}", "not kept"},
+		"edited and removed":     {drift.OriginBoth, drift.Remove, "", `{"state":"absent"}`, "{}", "not kept"},
+		"unknown, overwrites":    {drift.OriginUnknown, drift.Write, "", "{}", "{}", "nothing was changed"},
+		"unknown, creates":       {drift.OriginUnknown, drift.Write, "missing", "{}", "null", ""},
 		"no records, overwrites": {"", drift.Chmod, "", "{}", "{}", "nothing was changed"},
 		"crash":                  {"", drift.Start, "", "{}", "{}", ""},
-		"new":                    {origin.New, drift.Write, "", "{}", "{}", ""},
+		"new":                    {drift.OriginNew, drift.Write, "", "{}", "{}", ""},
 	} {
 		item := drift.Item{Resource: drift.ResourceRef{ID: "user:a"}, Origin: c.from,
 			Action: drift.Action{Verb: c.verb}, Severity: drift.SeverityDrift, Reason: drift.Reason{Code: c.reason},

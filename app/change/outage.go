@@ -14,7 +14,6 @@ import (
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/undo"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/record/runstate"
 )
 
 // Outage describes the services that a change has brought down.
@@ -82,7 +81,7 @@ func (r *run) endLateOutage(ctx context.Context) error {
 // wasInactive reports whether a run has found a declared unit inactive, or a declared project not up.
 func wasInactive(log *journal.Log, id string) bool {
 	before := log.Before(id)
-	return before != nil && !runstate.Runs(before)
+	return before != nil && !drift.IsRunning(before)
 }
 
 // endOutage undoes the change if nothing speaks against that. failure is the error of the change,

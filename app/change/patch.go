@@ -13,7 +13,7 @@ import (
 	"gyrum.ai/app/protocol/view"
 	"gyrum.ai/app/ui/exit"
 	"gyrum.ai/engine"
-	"gyrum.ai/engine/patch/updates"
+	"gyrum.ai/engine/patch"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/util/tool"
 )
@@ -61,7 +61,7 @@ func VersionsFlag(versions []string) string {
 // BootState returns the boot ID, and whether systemd is known to be neither starting up nor shutting down.
 func BootState(ctx context.Context) (id string, up bool) {
 	state, err := tool.Systemctl(ctx, 30*time.Second, "show", "--value", "--property=SystemState")
-	return updates.BootID(), err == nil && slices.Contains([]string{"running", "degraded"}, state)
+	return patch.BootID(), err == nil && slices.Contains([]string{"running", "degraded"}, state)
 }
 
 // PatchPlan summarizes the plan of a patch.

@@ -6,7 +6,7 @@ import (
 
 	"gyrum.ai/app/change/local"
 	"gyrum.ai/engine/journal"
-	"gyrum.ai/engine/pause"
+	"gyrum.ai/engine/status"
 	"gyrum.ai/internal/system/fsys"
 	"gyrum.ai/internal/util/advice"
 )
@@ -15,20 +15,20 @@ import (
 func (r *run) pause() error {
 	system, dir := fsys.System("/"), r.Config.StateDir
 	if r.EndPause {
-		if err := pause.End(system, dir); err != nil {
+		if err := status.EndPause(system, dir); err != nil {
 			return local.Hint(err)
 		}
 		r.Observer.Note("applies can run again")
 		return nil
 	}
-	p := pause.Pause{Until: time.Now().Add(r.PauseFor).UTC().Truncate(time.Second), Reason: r.Reason, By: cmp.Or(r.Confirmer.SudoUser, r.Confirmer.User)}
+	p := status.Pause{Until: time.Now().Add(r.PauseFor).UTC().Truncate(time.Second), Reason: r.Reason, By: cmp.Or(r.Confirmer.SudoUser, r.Confirmer.User)}
 	if why, _ := r.state.PausedBeyond(p.Until); why != "" { // somebody relies on it; a damaged record is replaced
 		return Refusal(why)
 	}
 	if err := journal.Prepare(system, dir); err != nil {
 		return local.Hint(err)
 	}
-	if err := pause.Begin(system, dir, p); err != nil {
+	if err := status.BeginPause(system, dir, p); err != nil {
 		return local.Hint(err)
 	}
 	r.Observer.Note("no apply begins on this host until %s; %s ends this earlier", p.Until.Local().Format(time.DateTime+" MST"), advice.Command("pause", "--end"))

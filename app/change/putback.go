@@ -13,7 +13,6 @@ import (
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/host"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/record/runstate"
 	"gyrum.ai/internal/util/canonical"
 )
 
@@ -71,7 +70,7 @@ func (r *run) putBack(ctx context.Context, e *engine.Engine, result *apply.Resul
 // stoppedAmong returns those of some removals that have stopped a running unit or project.
 func stoppedAmong(result *apply.Result, removals []string) (ids []string) {
 	for _, it := range result.Executed.Items {
-		hasStopped := isPrunedStop(it) && it.Result.Status == drift.Applied && runstate.Runs(it.Observed)
+		hasStopped := isPrunedStop(it) && it.Result.Status == drift.Applied && drift.IsRunning(it.Observed)
 		if hasStopped && slices.Contains(removals, it.Resource.ID) {
 			ids = append(ids, it.Resource.ID)
 		}
@@ -165,7 +164,7 @@ func failedSuccessor(result *apply.Result) string {
 		wasStarted := func(it drift.Item) bool {
 			return it.Resource.ID == left.Resource.ID && it.Action.Verb == drift.Start && it.WasBegun()
 		}
-		if runstate.IsDown(left.Reason.Code) && slices.ContainsFunc(executed, wasStarted) {
+		if drift.IsDown(left.Reason.Code) && slices.ContainsFunc(executed, wasStarted) {
 			return left.Resource.ID
 		}
 	}

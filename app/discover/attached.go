@@ -6,7 +6,6 @@ import (
 
 	"gyrum.ai/engine/plugin"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/record/livekind"
 	"gyrum.ai/internal/system/inventory"
 	"gyrum.ai/internal/system/livestate"
 )
@@ -49,7 +48,7 @@ func (m *Machine) isMadeByInstance(kind drift.ThingKind, name string) bool {
 // isAttached reports whether an instance belongs to a package or a path, and so to the role that declares this.
 func (h Host) isAttached(instance inventory.Instance) bool {
 	traits := &h.manifestOf(instance).Traits
-	return livestate.Field(traits, livekind.PackageInput) != "" || livestate.Field(traits, livekind.Permissions) != ""
+	return livestate.Field(traits, drift.LivePackageInput) != "" || livestate.Field(traits, drift.LivePermissions) != ""
 }
 
 // attachedInstances declares the instances that belong to a package or a path which the roles bring.
@@ -60,12 +59,12 @@ func (p *proposal) attachedInstances() {
 			continue
 		}
 		var r *Role
-		for _, name := range h.madeBy(instance, livekind.PackageInput) {
+		for _, name := range h.madeBy(instance, drift.LivePackageInput) {
 			if of := p.m.packages[name]; of != nil && !of.base {
 				r = p.declarer("package:" + p.m.asked(of).Name)
 			}
 		}
-		for _, path := range h.madeBy(instance, livekind.Permissions) {
+		for _, path := range h.madeBy(instance, drift.LivePermissions) {
 			r = p.roleWithPath(path)
 		}
 		if r != nil {
@@ -104,6 +103,6 @@ func (p *proposal) needPrograms(r *Role, instance inventory.Instance) {
 // DeclaresPermissions reports whether a resource manages the access to a path beyond its mode.
 func (s *Survey) DeclaresPermissions(path string) bool {
 	return slices.ContainsFunc(s.p.m.allInstances(), func(instance inventory.Instance) bool {
-		return s.Declares(instance.ID()) && slices.Contains(s.p.m.host.madeBy(instance, livekind.Permissions), path)
+		return s.Declares(instance.ID()) && slices.Contains(s.p.m.host.madeBy(instance, drift.LivePermissions), path)
 	})
 }

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/app/discover/sysfiles"
 	"gyrum.ai/internal/system/docker"
 	"gyrum.ai/internal/system/inventory"
 	"gyrum.ai/internal/util/lazy"
@@ -85,7 +84,7 @@ func (h Host) configurationIn(b bind) (paths []string, isConfiguration bool) {
 			return err
 		}
 		path := h.name(name)
-		if path != b.path && sysfiles.Generated(path) {
+		if path != b.path && IsGenerated(path) {
 			return nil
 		}
 		info, err := e.Info()

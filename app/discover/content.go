@@ -12,9 +12,9 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/format/crontab"
-	"gyrum.ai/internal/manifest/keep"
-	"gyrum.ai/internal/record/livekind"
+	"gyrum.ai/internal/manifest/declares"
 	"gyrum.ai/internal/system/own"
 	"gyrum.ai/internal/util/lazy"
 	"gyrum.ai/internal/util/subpath"
@@ -101,7 +101,7 @@ func remark(path string) string {
 func (m *Machine) addOwner(x *Resource, info fs.FileInfo) {
 	uid, gid := ownerOf(info)
 	set := func(field, name string, id uint32) {
-		if name == keep.Word {
+		if name == declares.Keep {
 			name = strconv.Itoa(int(id))
 		}
 		if name != "root" {
@@ -182,8 +182,8 @@ func (m *Machine) stat(path string) (fs.FileInfo, error) { return os.Lstat(m.hos
 func (m *Machine) folder(path string, info fs.FileInfo) Resource {
 	d := NewResource("directory", "path", path)
 	switch mode := modeOf(info); {
-	case info.Mode()&0o005 == 0o005 && hasACL(m.host.path(path)) && !m.isMadeByInstance(livekind.Permissions, path):
-		d.Set("mode", keep.Word)
+	case info.Mode()&0o005 == 0o005 && hasACL(m.host.path(path)) && !m.isMadeByInstance(drift.LivePermissions, path):
+		d.Set("mode", declares.Keep)
 		d.Comment = "This directory has an ACL, which another host does not get."
 	case mode != "0755":
 		d.Set("mode", mode)

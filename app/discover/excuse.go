@@ -11,7 +11,6 @@ import (
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/catalog/lint"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/record/problem"
 )
 
 // Excuse finds the resources of newly written roles that have no effect on the host either, such as a file whose name cron skips. It
@@ -31,12 +30,12 @@ func ExcuseSkipped(root *os.Root, roles []*Role, report *drift.Report) (notes []
 	var findings []catalog.Finding
 	for _, it := range report.Items {
 		warnings := append([]drift.Reason{it.Reason}, it.Warnings...)
-		at := slices.IndexFunc(warnings, func(w drift.Reason) bool { return w.Code == problem.SkippedFile })
+		at := slices.IndexFunc(warnings, func(w drift.Reason) bool { return w.Code == drift.SkippedFile })
 		if at < 0 {
 			continue
 		}
 
-		p := problem.Of(problem.SkippedFile, it.Resource.ID, warnings[at].Text)
+		p := drift.ProblemOf(drift.SkippedFile, it.Resource.ID, warnings[at].Text)
 		findings = append(findings, catalog.Finding{Pos: drift.Position{File: manifestOf(root, it.Role)},
 			Rule: lint.RuleSkipped, Message: p.Resource + ": " + p.Fact, Hint: p.Remedy})
 	}

@@ -11,7 +11,6 @@ import (
 	"strings"
 	"syscall"
 
-	"gyrum.ai/app/discover/sysfiles"
 	"gyrum.ai/internal/format/crontab"
 	"gyrum.ai/internal/system/fsys"
 	"gyrum.ai/internal/util/lazy"
@@ -217,7 +216,7 @@ func (f *file) isEmptyKeyring() bool { return f.path == "/etc/apt/trusted.gpg" &
 
 // enabledByPackage reports whether a package made a link, and not an administrator.
 func (f *file) enabledByPackage(m *Machine) bool {
-	return m.scriptsLinks[f.path] || sysfiles.EnabledByPackage(m.host.Root, f.path)
+	return m.scriptsLinks[f.path] || EnabledByPackage(m.host.Root, f.path)
 }
 
 // ownerOf returns the package that a file belongs to: the one that has it, or the only one that has its folder.

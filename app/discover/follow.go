@@ -7,8 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/app/discover/sysfiles"
-	"gyrum.ai/internal/system/reserved"
+	"gyrum.ai/internal/system/files"
 	"gyrum.ai/internal/util/lazy"
 	"gyrum.ai/internal/util/subpath"
 )
@@ -187,12 +186,12 @@ func (h Host) resolved(path string) string {
 
 // isReserved reports whether a path is in one of gyrum's directories, or leads there.
 func (h Host) isReserved(path string) bool {
-	return reserved.By(path, h.reserved) != "" || reserved.By(h.resolved(path), h.reserved) != ""
+	return files.ReservedBy(path, h.reserved) != "" || files.ReservedBy(h.resolved(path), h.reserved) != ""
 }
 
 // withReserved returns the host with gyrum's directories, and the places to which they lead.
 func (h Host) withReserved() Host {
-	for _, dir := range reserved.Folders(h.StateDir) {
+	for _, dir := range files.ReservedFolders(h.StateDir) {
 		h.reserved = append(h.reserved, dir, h.resolved(dir))
 	}
 	return h
@@ -202,7 +201,7 @@ func (m *Machine) resolved(path string) string { return m.host.resolved(path) }
 
 // adoptable returns the file at a path if somebody put it there, it is not data, and nothing declares it.
 func (p *proposal) adoptable(path string, web bool) *file {
-	if len(p.m.ownersOf(path)) > 0 || sysfiles.Generated(path) || p.declares(path) || p.tracked(path) != nil || p.m.isWrittenByContainer(path) {
+	if len(p.m.ownersOf(path)) > 0 || IsGenerated(path) || p.declares(path) || p.tracked(path) != nil || p.m.isWrittenByContainer(path) {
 		return nil
 	}
 	f := p.m.look(path)
@@ -228,7 +227,7 @@ func (p *proposal) addTree(r *Role, top string, web bool) {
 			return fs.SkipAll
 		case e.IsDir() && (p.m.host.isForeign(path) || p.m.host.isReserved(path)):
 			return fs.SkipDir
-		case e.IsDir() && path != top && (p.m.isCheckout(path) || sysfiles.Generated(path+"/x") || p.m.isWrittenByContainer(path)):
+		case e.IsDir() && path != top && (p.m.isCheckout(path) || IsGenerated(path+"/x") || p.m.isWrittenByContainer(path)):
 			return fs.SkipDir
 		case e.IsDir():
 			if dirs = append(dirs, path); path != top && e.Name() != ".well-known" && dataName().MatchString(e.Name()) {

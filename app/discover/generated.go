@@ -6,14 +6,13 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/app/discover/sysfiles"
 	"gyrum.ai/internal/system/pkgdb"
 	"gyrum.ai/internal/util/lazy"
 )
 
 // generated reports whether Survey leaves a file out.
 func generated(path string) bool {
-	return sysfiles.Generated(path) || sysfiles.OfMachine(path) || notProposed().MatchString(path)
+	return IsGenerated(path) || IsOfMachine(path) || notProposed().MatchString(path)
 }
 
 // notProposed matches the files that differ between machines, or that other types or tools manage. Unlike generated files, reports list them.

@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/app/discover/sysfiles"
 	"gyrum.ai/internal/backend/checkout"
 	"gyrum.ai/internal/system/files"
 	"gyrum.ai/internal/system/fsys"
@@ -131,7 +130,7 @@ func (p *proposal) addCheckout(r *Role, dir string) error {
 			if !slices.Contains(unmanaged, name) {
 				unmanaged = append(unmanaged, name)
 			}
-			if info, err := p.m.stat(dir + "/" + name); err == nil && info.IsDir() && !sysfiles.Generated(dir+"/"+name+"/x") {
+			if info, err := p.m.stat(dir + "/" + name); err == nil && info.IsDir() && !IsGenerated(dir+"/"+name+"/x") {
 				r.directories = append(r.directories, dir+"/"+name)
 			}
 		}

@@ -15,7 +15,6 @@ import (
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/internal/backend/program"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/record/livekind"
 	"gyrum.ai/internal/system/inventory"
 	"gyrum.ai/internal/system/livestate"
 )
@@ -170,8 +169,8 @@ func (p *proposal) instanceResource(instance inventory.Instance) Resource {
 	list := p.m.host.listOf(instance.Type)
 	x := Resource{Type: instance.Type, Comment: list.Note, listedAs: instance.ID()}
 	traits := &p.m.host.manifestOf(instance).Traits
-	x.preparesPackage = livestate.Field(traits, livekind.PackageInput) != ""
-	x.grantsAccess = livestate.Field(traits, livekind.Permissions) != ""
+	x.preparesPackage = livestate.Field(traits, drift.LivePackageInput) != ""
+	x.grantsAccess = livestate.Field(traits, drift.LivePermissions) != ""
 	for _, property := range instance.Properties {
 		isOwnFile := slices.Contains(traits.Makes, drift.Thing{Kind: drift.File, Field: property.Name})
 		switch {

@@ -4,8 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/app/discover/sysfiles"
-	"gyrum.ai/internal/record/livekind"
+	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/system/inventory"
 	"gyrum.ai/internal/util/subpath"
 )
@@ -13,7 +12,7 @@ import (
 // followInstalled accounts for a file in /etc that adopted configuration names, although nobody has edited it. If a package's script
 // wrote it from an answer to debconf, as it does /etc/mailname, an unattended installation lacks it or has another content.
 func (p *proposal) followInstalled(r *Role, path string) {
-	if len(p.m.ownersOf(path)) > 0 || p.m.shipped[path] != "" || sysfiles.Generated(path) || p.declares(path) || p.claimed[path] || p.m.sourceOf(path) != "" {
+	if len(p.m.ownersOf(path)) > 0 || p.m.shipped[path] != "" || IsGenerated(path) || p.declares(path) || p.claimed[path] || p.m.sourceOf(path) != "" {
 		return
 	}
 	f := p.m.look(path)
@@ -22,7 +21,7 @@ func (p *proposal) followInstalled(r *Role, path string) {
 	}
 	isAnswer := p.m.isAnswer(strings.TrimSpace(string(f.raw)))
 	// Everything else that describes one machine, such as its hostname or its keys, exists on every host.
-	if path == "/etc/mailname" || isAnswer && !sysfiles.OfMachine(path) {
+	if path == "/etc/mailname" || isAnswer && !IsOfMachine(path) {
 		r.addFile(p.m, f)
 	}
 }
@@ -30,7 +29,7 @@ func (p *proposal) followInstalled(r *Role, path string) {
 // isAnswer reports whether a text is the value of something that a package reads while it is installed.
 func (m *Machine) isAnswer(text string) bool {
 	return slices.ContainsFunc(m.allInstances(), func(instance inventory.Instance) bool {
-		packages := m.host.madeBy(instance, livekind.PackageInput)
+		packages := m.host.madeBy(instance, drift.LivePackageInput)
 		hasText := func(property inventory.Property) bool { return slices.Contains(property.Values, text) }
 		return len(packages) > 0 && !slices.Contains(packages, text) && slices.ContainsFunc(instance.Properties, hasText)
 	})

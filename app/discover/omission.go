@@ -1,10 +1,6 @@
 package discover
 
-import (
-	"strings"
-
-	"gyrum.ai/app/discover/sysfiles"
-)
+import "strings"
 
 // Reason is why something is not declared.
 type Reason string
@@ -44,7 +40,7 @@ func (r *Role) omit(what string, reason Reason, detail string) {
 func omittedFile(f *file, reason Reason, detail string) Omission {
 	o := Omission{What: strings.ToValidUTF8(f.path, "?"), Reason: reason, Detail: detail}
 	switch {
-	case f.tooLarge || o.What != f.path || sysfiles.OfMachine(f.path) && len(f.raw) > 0 && (isHidden(f) || HasSecret(f.raw)):
+	case f.tooLarge || o.What != f.path || IsOfMachine(f.path) && len(f.raw) > 0 && (isHidden(f) || HasSecret(f.raw)):
 	case f.target != "":
 		o.Adopt = []string{"symlink:" + f.path}
 	default:

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/internal/format/quadlet"
+	"gyrum.ai/internal/format/unitfile"
 	"gyrum.ai/internal/system/services"
 	"gyrum.ai/internal/util/lazy"
 	"gyrum.ai/internal/util/subpath"
@@ -37,7 +37,7 @@ func (m *Machine) readingOf(u *unit) *reading {
 	r := &reading{m: m, u: u, directories: m.programDirectories(u), named: map[string]bool{}, ofJobs: m.namedByJobs()}
 	sources := slices.Concat([]string{u.file}, u.dropIns)
 	if len(u.quadlets) > 0 { // that file also has the settings of drop-ins, and no relative paths
-		sources = append(sources, filepath.Join(quadlet.GeneratedDir, u.quadlets[0].Name))
+		sources = append(sources, filepath.Join(unitfile.GeneratedDir, u.quadlets[0].Name))
 	}
 	if len(u.services) > 0 {
 		for _, source := range sources {
@@ -148,7 +148,7 @@ func (r *reading) includes(x Resource, isOwn bool) bool {
 		return false
 	case x.Type == "git":
 		return u.local() && isOwn || r.runsFrom(path) || u.runsPHP() && r.m.hasPHP(path)
-	case !x.isFile(), quadlet.IsDefinition(path): // those that count are inputs without being listed
+	case !x.isFile(), unitfile.IsQuadletDefinition(path): // those that count are inputs without being listed
 		return false
 	case slices.Contains(u.environment, path) || u.loads(path):
 		return true

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"gyrum.ai/internal/format/crontab"
-	"gyrum.ai/internal/format/quadlet"
+	"gyrum.ai/internal/format/unitfile"
 	"gyrum.ai/internal/system/services"
 	"gyrum.ai/internal/util/lazy"
 	"gyrum.ai/internal/util/subpath"
@@ -23,7 +23,7 @@ func (m *Machine) readerOf(path string) string {
 	if isCronFile(path) {
 		return "cron"
 	}
-	if quadlet.IsDefinition(path) {
+	if unitfile.IsQuadletDefinition(path) {
 		return "podman"
 	}
 	for _, s := range services.Readers(path) {

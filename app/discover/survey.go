@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/app/discover/sysfiles"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/format/mounttab"
 	"gyrum.ai/internal/util/lazy"
@@ -133,7 +132,7 @@ var ownPlace = lazy.Regexp(`/(usr/s?bin|var/lib)/[\w.@+-]+`)
 // isStray reports whether a regular file has nothing to do with any package, whenever it was written:
 // it is a program or is in an application's directory that no package has, and no script names.
 func (m *Machine) isStray(path string, info fs.FileInfo) bool {
-	if !info.Mode().IsRegular() || sysfiles.Generated(path) {
+	if !info.Mode().IsRegular() || IsGenerated(path) {
 		return false
 	}
 	place := ownPlace().FindString(path)
@@ -178,9 +177,9 @@ func (s *Survey) Explain(path string) Omission {
 		return Omission{What: path, Reason: Unsupported, Detail: "it is compiled from " + m.sourceOf(path) + "; declare that file and a command that compiles it"}
 	case strings.HasPrefix(path, "/etc/ssh/ssh_host_"):
 		return Omission{What: "the SSH host keys", Reason: ThisMachine}
-	case sysfiles.OfMachine(path) && subpath.Within(path, "/etc/sudoers.d"):
+	case IsOfMachine(path) && subpath.Within(path, "/etc/sudoers.d"):
 		return omittedFile(f, ThisMachine, "without it, the provider's user may lack sudo on another host")
-	case sysfiles.OfMachine(path) || slices.Contains([]string{"/etc/hosts", mounttab.Fstab, "/etc/apt/sources.list"}, path):
+	case IsOfMachine(path) || slices.Contains([]string{"/etc/hosts", mounttab.Fstab, "/etc/apt/sources.list"}, path):
 		return omittedFile(f, ThisMachine, "")
 	case f.target == "" && m.asShipped(f) && !m.isUnproven(f) && !hasCredentials(f):
 		if m.hasUnprovenMode(f) {

@@ -9,8 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"gyrum.ai/internal/format/quadlet"
-	"gyrum.ai/internal/format/systemdpath"
+	"gyrum.ai/internal/format/unitfile"
 	"gyrum.ai/internal/system/inventory"
 	"gyrum.ai/internal/util/lazy"
 	"gyrum.ai/internal/util/tool"
@@ -38,7 +37,7 @@ type unit struct {
 	services       []service
 	// quadlets are the generated service of a container, and those of its images, volumes and
 	// networks.
-	quadlets []quadlet.Service
+	quadlets []unitfile.QuadletService
 }
 
 // readUnits asks systemd about all units that can be declared.
@@ -61,7 +60,7 @@ func (m *Machine) readUnits(ctx context.Context) {
 	for _, p := range shown {
 		file := p.Get("FragmentPath")
 		isInitScript := filepath.Dir(p.Get("SourcePath")) == "/etc/init.d"
-		isContainer := quadlet.RunsContainers(p.Get("SourcePath"))
+		isContainer := unitfile.RunsContainers(p.Get("SourcePath"))
 		if isInitScript || isContainer {
 			file = p.Get("SourcePath")
 		}
@@ -117,7 +116,7 @@ func (m *Machine) readReplacingSockets() {
 // generated. A package enables its script, and disabling it leaves a link that stops it.
 func (m *Machine) readRunlevels(u *unit) {
 	for letter, state := range map[string]string{"S": "enabled", "K": "disabled"} {
-		links, _ := filepath.Glob(m.host.path(systemdpath.RunlevelLinks(letter, filepath.Base(u.file))))
+		links, _ := filepath.Glob(m.host.path(unitfile.RunlevelLinks(letter, filepath.Base(u.file))))
 		if len(links) > 0 {
 			u.enabled = state
 			m.defaults[u.name] = true
@@ -127,7 +126,7 @@ func (m *Machine) readRunlevels(u *unit) {
 
 // local reports whether somebody added the unit to this machine.
 func (u *unit) local() bool {
-	isAdded := strings.HasPrefix(u.file, "/etc/systemd/system/") || systemdpath.Quadlet(u.file)
+	isAdded := strings.HasPrefix(u.file, "/etc/systemd/system/") || unitfile.Quadlet(u.file)
 	return isAdded && u.of == nil && u.enabled != "masked"
 }
 

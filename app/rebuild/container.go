@@ -77,7 +77,7 @@ func (r *run) leaveOut(id, why string) {
 	r.notShown(id, why)
 }
 
-// inContainer runs a program in the system, as an uncontainable.System.
+// inContainer runs a program in the system, as a rehearse.Runner.
 func (r *run) inContainer(argv ...string) (string, int) {
 	out, err := r.system.Run(nil, argv...)
 	if err != nil {

@@ -19,7 +19,6 @@ import (
 
 	"gyrum.ai/app/change"
 	"gyrum.ai/app/rehearse"
-	"gyrum.ai/app/rehearse/uncontainable"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/internal/drift"
@@ -248,7 +247,7 @@ func (r *run) firstApply(s *Step) error {
 		s.Executed.Items = append(earlier, s.Executed.Items...)
 		s.Executed.Schema = drift.SchemaFor(s.Executed.Items)
 
-		units, areAllFailures := uncontainable.Find(s.printed, r.inContainer, nil)
+		units, areAllFailures := rehearse.FindUncontainable(s.printed, r.inContainer, nil)
 		for _, unit := range units {
 			r.leaveOut(unit.ID, unit.Reason)
 		}

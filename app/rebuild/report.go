@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"gyrum.ai/app/rehearse"
 	"gyrum.ai/app/rehearse/hostscan"
-	"gyrum.ai/app/rehearse/reads"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/record/verdict"
 )
@@ -51,7 +51,7 @@ type Report struct {
 	// Comparison is set by Compare.
 	Comparison *hostscan.Comparison `json:"comparison,omitempty"`
 	// Reads is what the live host's services read while they start. Compare sets it too.
-	Reads *reads.Report `json:"reads,omitempty"`
+	Reads *rehearse.ReadsReport `json:"reads,omitempty"`
 }
 
 // Base describes the root file system before the first apply.

@@ -15,7 +15,6 @@ import (
 
 	"gyrum.ai/app/rehearse"
 	"gyrum.ai/app/rehearse/copyjob"
-	"gyrum.ai/app/rehearse/reads"
 	"gyrum.ai/app/rehearse/watched"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/internal/drift"
@@ -58,7 +57,7 @@ type oldRelease struct {
 // state is what the copy does at one time.
 type state struct {
 	*examination
-	opened *reads.Recording
+	opened *rehearse.Recording
 }
 
 // Upgrade upgrades a copy of this machine to the release of o.Config, applies the catalog, reboots the copy, and reports what needs a

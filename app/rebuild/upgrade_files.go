@@ -12,7 +12,6 @@ import (
 	"strings"
 
 	"gyrum.ai/app/rehearse"
-	"gyrum.ai/app/rehearse/reads"
 	"gyrum.ai/app/rehearse/watched"
 	"gyrum.ai/app/ui/filediff"
 	"gyrum.ai/internal/drift"
@@ -27,7 +26,7 @@ func (u *upgrade) judgeUnread(resources []drift.Resource, before, after state) {
 		u.notShown("declared files that nothing reads afterwards", why)
 		return
 	}
-	before.opened.Services = slices.DeleteFunc(before.opened.Services, func(s reads.Service) bool {
+	before.opened.Services = slices.DeleteFunc(before.opened.Services, func(s rehearse.RecordedService) bool {
 		return u.decided(s.Unit) && !slices.Contains(u.explained, s.Unit) && !after.Units[s.Unit].Active()
 	})
 	wasRead := watched.Read(resources, before.opened)

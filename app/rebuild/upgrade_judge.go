@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"gyrum.ai/app/rehearse"
-	"gyrum.ai/app/rehearse/reads"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/record/verdict"
 	"gyrum.ai/internal/util/lazy"
@@ -190,7 +189,7 @@ func (u *upgrade) judgeObsoleteServices(after state) error {
 		if !u.isGone(owner) || !slices.Contains(u.present, owner) {
 			continue
 		}
-		after.opened.Services = slices.DeleteFunc(after.opened.Services, func(s reads.Service) bool { return s.Unit == unit })
+		after.opened.Services = slices.DeleteFunc(after.opened.Services, func(s rehearse.RecordedService) bool { return s.Unit == unit })
 		if u.decided("package:" + owner) {
 			continue
 		}

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	"gyrum.ai/app/rehearse/uncontainable"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/format/systemctl"
 	"gyrum.ai/internal/util/tool"
@@ -31,7 +30,7 @@ func (m *machine) apply(ctx context.Context, r *Result, argv []string, input []b
 		r.Executed.Items = append(earlier, r.Executed.Items...)
 		r.Executed.Schema = drift.SchemaFor(r.Executed.Items)
 
-		units, areAllFailures := uncontainable.Find([]byte(out.out), system(ctx, m.enter(nil)), thisMachine(ctx))
+		units, areAllFailures := FindUncontainable([]byte(out.out), system(ctx, m.enter(nil)), thisMachine(ctx))
 		for _, unit := range units {
 			isEarlierNote := func(line string) bool { return strings.HasPrefix(line, unit.Name+": ") }
 			r.NotStarted = slices.DeleteFunc(r.NotStarted, isEarlierNote)
@@ -48,15 +47,15 @@ func (m *machine) apply(ctx context.Context, r *Result, argv []string, input []b
 	}
 }
 
-func thisMachine(ctx context.Context) *uncontainable.Machine {
-	return &uncontainable.Machine{Run: system(ctx, nil), IsActive: func(unit string) bool {
+func thisMachine(ctx context.Context) *RealMachine {
+	return &RealMachine{Run: system(ctx, nil), IsActive: func(unit string) bool {
 		state, _ := tool.Systemctl(ctx, time.Minute, "is-active", "--", unit) // an unknown state excuses no unit
 		return systemctl.IsActive(state)
 	}}
 }
 
 // system returns the copy that a command enters, or this machine if there is no command.
-func system(ctx context.Context, enter []string) uncontainable.System {
+func system(ctx context.Context, enter []string) Runner {
 	return func(argv ...string) (string, int) {
 		out := run(ctx, slices.Concat(enter, argv)...)
 		return out.out, out.exit

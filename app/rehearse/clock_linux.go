@@ -3,7 +3,7 @@ package rehearse
 import (
 	"golang.org/x/sys/unix"
 
-	"gyrum.ai/internal/format/systemdpath"
+	"gyrum.ai/internal/format/unitfile"
 )
 
 // chronyDropIn adds -x to chronyd's options, with which it only measures the offset. ExecStart differs between releases, so it stays.
@@ -25,5 +25,5 @@ func spareClock(root string, machineMay bool) error {
 	if !machineMay {
 		return nil
 	}
-	return write(root, "usr/lib/systemd/system/chrony.service.d/"+systemdpath.RehearsalDropIn, chronyDropIn, 0o644)
+	return write(root, "usr/lib/systemd/system/chrony.service.d/"+unitfile.RehearsalDropIn, chronyDropIn, 0o644)
 }

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/internal/format/systemdpath"
+	"gyrum.ai/internal/format/unitfile"
 	"gyrum.ai/internal/system/pkgdb"
 	"gyrum.ai/internal/util/subpath"
 )
@@ -91,7 +91,7 @@ func (m *machine) changedFiles() []string {
 				if e != nil && e.IsDir() {
 					return fs.SkipDir
 				}
-			case !e.IsDir() && e.Name() != lastDropIn && e.Name() != systemdpath.RehearsalDropIn && !sameContent(name, p):
+			case !e.IsDir() && e.Name() != lastDropIn && e.Name() != unitfile.RehearsalDropIn && !sameContent(name, p):
 				changed = append(changed, p)
 			}
 			return nil

@@ -14,7 +14,6 @@ import (
 	"io"
 	"time"
 
-	"gyrum.ai/app/rehearse/reads"
 	"gyrum.ai/internal/drift"
 )
 
@@ -68,6 +67,6 @@ type Result struct {
 	// Answer is the standard output of a program that ran with Options.Inspect.
 	Answer []byte `json:"answer,omitempty"`
 	// Opened is the recording of Options.Watch. Reads is for the caller, who knows the catalog, to say what follows from it.
-	Opened *reads.Recording `json:"opened,omitempty"`
-	Reads  *reads.Report    `json:"reads,omitempty"`
+	Opened *Recording   `json:"opened,omitempty"`
+	Reads  *ReadsReport `json:"reads,omitempty"`
 }

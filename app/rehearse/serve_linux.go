@@ -21,8 +21,7 @@ import (
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/format/procnet"
 	"gyrum.ai/internal/format/systemctl"
-	"gyrum.ai/internal/format/systemdpath"
-	"gyrum.ai/internal/record/problem"
+	"gyrum.ai/internal/format/unitfile"
 	"gyrum.ai/internal/system/fetch"
 	"gyrum.ai/internal/system/pkgdb"
 	"gyrum.ai/internal/system/ports"
@@ -95,7 +94,7 @@ func rehearse(ctx context.Context, o Options, shown bool) (*Result, error) {
 	}
 	// systemd starts the program, with the few rights that it has in a container.
 	argv := append([]string{"systemd-run", "--quiet", "--pipe", "--wait", "--collect", "--service-type=exec", "--working-directory=" + o.Dir,
-		"--setenv=HOME=/root", "--setenv=" + problem.Pass, "--", o.Program}, o.Arguments...)
+		"--setenv=HOME=/root", "--setenv=" + drift.PassProblems, "--", o.Program}, o.Arguments...)
 	if o.Inspect {
 		var out bytes.Buffer
 		end, err := tool.Run(ctx, tool.Spec{Argv: m.enter(argv), Env: tool.Env(), Stdin: bytes.NewReader(o.Input), Stdout: &out, Stderr: os.Stderr})
@@ -266,7 +265,7 @@ func (m *machine) allowAddresses() error {
 func furnish(root string) error {
 	for name, text := range map[string]string{
 		// Timers can run, but start nothing: no backup and no mail comes from a copy.
-		"etc/systemd/system/timer.d/" + systemdpath.RehearsalDropIn: "[Timer]\nOnCalendar=\nOnActiveSec=1000000h\nPersistent=no\n",
+		"etc/systemd/system/timer.d/" + unitfile.RehearsalDropIn: "[Timer]\nOnCalendar=\nOnActiveSec=1000000h\nPersistent=no\n",
 		// The machine's journal would be copied into memory.
 		"etc/systemd/journald.conf.d/99-gyrum-rehearsal.conf": "[Journal]\nStorage=volatile\n",
 		"etc/apt/apt.conf.d/99-gyrum-rehearsal":               "Dir::Bin::methods \"" + own + "/methods\";\n",
@@ -286,7 +285,7 @@ func furnish(root string) error {
 
 // keepTemporaryFiles keeps the boot from emptying /tmp. The catalog may be there.
 func keepTemporaryFiles(root string) error {
-	return write(root, "etc/systemd/system/systemd-tmpfiles-setup.service.d/"+systemdpath.RehearsalDropIn,
+	return write(root, "etc/systemd/system/systemd-tmpfiles-setup.service.d/"+unitfile.RehearsalDropIn,
 		"[Service]\nExecStart=\nExecStart=systemd-tmpfiles --create --boot --exclude-prefix=/dev\n", 0o644)
 }
 

@@ -8,8 +8,6 @@ import (
 	"io"
 	"net/netip"
 	"strings"
-
-	"gyrum.ai/app/rehearse/reads"
 )
 
 // Dir is the rehearsal's own directory in a copy or a System.
@@ -83,7 +81,7 @@ func (s *System) Reboot() error {
 }
 
 // Watch restarts the running services among some units and returns which files they open, like Options.Watch.
-func (s *System) Watch(units, resolve []string) (*reads.Recording, error) {
+func (s *System) Watch(units, resolve []string) (*Recording, error) {
 	r, err := s.reply(request{Watch: &Options{Units: units, Resolve: resolve}})
 	if err != nil {
 		return nil, err

@@ -15,7 +15,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"gyrum.ai/internal/record/problem"
+	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/system/rootcopy"
 )
 
@@ -110,7 +110,7 @@ func (s *server) serve(ctx context.Context, q request) (Output, error) {
 	}
 	out := runWith(ctx, bytes.NewReader(q.Input), s.machine.enter(append([]string{"systemd-run", "--quiet", "--pipe", "--wait", "--collect",
 		"--unit=gyrum-rehearsal-" + rand.Text(), "--service-type=exec",
-		"--setenv=HOME=/root", "--setenv=" + problem.Pass,
+		"--setenv=HOME=/root", "--setenv=" + drift.PassProblems,
 		"--property=EnvironmentFile=-" + EnvironmentFile, "--"}, literally(q.Argv)...)))
 	return Output{out.exit, []byte(out.out), out.err}, nil
 }

@@ -10,7 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"gyrum.ai/app/rehearse/reads"
 	"gyrum.ai/internal/format/systemctl"
 	"gyrum.ai/internal/util/subpath"
 )
@@ -23,7 +22,7 @@ const (
 )
 
 // watch restarts those of the units that are active services, and returns what they open meanwhile. It also resolves some paths.
-func (m *machine) watch(ctx context.Context, units, paths []string) *reads.Recording {
+func (m *machine) watch(ctx context.Context, units, paths []string) *Recording {
 	var restarted []string
 	for _, p := range m.show(ctx, units) {
 		refuses := p.Get("RefuseManualStop") == "yes" || p.Get("RefuseManualStart") == "yes"
@@ -32,11 +31,11 @@ func (m *machine) watch(ctx context.Context, units, paths []string) *reads.Recor
 		}
 	}
 	if len(restarted) == 0 {
-		return &reads.Recording{}
+		return &Recording{}
 	}
 	r, err := m.newRecorder()
 	if err != nil {
-		return &reads.Recording{Unavailable: err.Error()}
+		return &Recording{Unavailable: err.Error()}
 	}
 	m.run(ctx, append([]string{"systemctl", "reset-failed", "--"}, restarted...)...) // the starts so far count against their limits
 	limited, cancel := context.WithTimeout(ctx, servicesTime)
@@ -50,7 +49,7 @@ func (m *machine) newRecorder() (*recorder, error) {
 }
 
 // finishRecording waits for the services to settle, and stops the recorder. The result has the expected units even if they opened nothing.
-func (m *machine) finishRecording(ctx context.Context, r *recorder, expected, paths []string) *reads.Recording {
+func (m *machine) finishRecording(ctx context.Context, r *recorder, expected, paths []string) *Recording {
 	for begin := time.Now(); ctx.Err() == nil && time.Since(begin) < settleLimit; time.Sleep(50 * time.Millisecond) {
 		if time.Since(begin) >= quietTime && !r.busy(quietTime) {
 			break
@@ -58,24 +57,24 @@ func (m *machine) finishRecording(ctx context.Context, r *recorder, expected, pa
 	}
 	r.stop()
 	if r.failure != nil {
-		return &reads.Recording{Unavailable: fmt.Sprint("the kernel could not report an open: ", r.failure)}
+		return &Recording{Unavailable: fmt.Sprint("the kernel could not report an open: ", r.failure)}
 	}
 	units := slices.Concat(expected, slices.Collect(maps.Keys(r.opened)))
 	slices.Sort(units)
 	shown := m.show(ctx, slices.Compact(units))
 	if len(shown) == 0 {
-		return &reads.Recording{Unavailable: "systemd in the copy does not answer"}
+		return &Recording{Unavailable: "systemd in the copy does not answer"}
 	}
-	recording := &reads.Recording{Resolved: m.resolve(ctx, paths)}
+	recording := &Recording{Resolved: m.resolve(ctx, paths)}
 	for _, p := range shown {
-		s := reads.Service{Unit: p.Get("Id"), PartOf: strings.Fields(p.Get("PartOf"))}
+		s := RecordedService{Unit: p.Get("Id"), PartOf: strings.Fields(p.Get("PartOf"))}
 		s.Failed = p.Get("ActiveState") == "failed" || p.Get("SubState") == "auto-restart"
 		for _, value := range p["EnvironmentFiles"] {
 			pattern, _, _ := strings.Cut(value, " (ignore_errors=")
 			s.Environment = append(s.Environment, pattern)
 		}
 		for _, name := range slices.Sorted(maps.Keys(r.opened[s.Unit])) {
-			s.Files = append(s.Files, reads.File{Path: name, Written: m.inUpperLayer(name)})
+			s.Files = append(s.Files, OpenedFile{Path: name, Written: m.inUpperLayer(name)})
 		}
 		recording.Services = append(recording.Services, s)
 	}

@@ -14,7 +14,7 @@ import (
 	"gyrum.ai/app/protocol/view"
 	"gyrum.ai/app/rollout/filter"
 	"gyrum.ai/engine/host/hosttest"
-	"gyrum.ai/engine/pause"
+	"gyrum.ai/engine/status"
 	"gyrum.ai/internal/util/poll"
 )
 
@@ -69,7 +69,7 @@ func fillTheDisk(t *testing.T, subject string) {
 	if !poll.Until(func() bool { return f.broker.WriteError() != nil }) {
 		t.Fatal("the write has not failed")
 	}
-	noError(t, pause.Begin(h.FS, hosttest.StateDir, pause.Pause{Until: time.Now().Add(time.Hour), Reason: "lunch"}))
+	noError(t, status.BeginPause(h.FS, hosttest.StateDir, status.Pause{Until: time.Now().Add(time.Hour), Reason: "lunch"}))
 	h.check(t.Context())
 	f.awaitHealth("Storage", false, "is full")
 	if err := filler.Truncate(0); err != nil {

@@ -6,7 +6,7 @@ import (
 
 	"gyrum.ai/app/protocol/view"
 	"gyrum.ai/app/rollout/filter"
-	"gyrum.ai/internal/record/origin"
+	"gyrum.ai/internal/drift"
 )
 
 func TestTheHubTellsAManualEditFromAChangeOfTheCatalog(t *testing.T) {
@@ -28,10 +28,10 @@ func TestTheHubTellsAManualEditFromAChangeOfTheCatalog(t *testing.T) {
 
 	f.hosts["web-2"].FS.AddFile("/etc/motd", "by hand", 0o644)
 	f.hosts["web-2"].check(t.Context())
-	awaitOrigins("one host is edited", map[string]string{"web-2": origin.Host})
+	awaitOrigins("one host is edited", map[string]string{"web-2": drift.OriginHost})
 
 	f.write("host-roles/web.yaml", "role: web\nversion: 2\ndescription: Greets <people>.\nresources:\n  - {type: file, path: /etc/motd, content: welcome}\n")
 	f.publish()
-	awaitOrigins("the catalog has changed too", map[string]string{"web-1": origin.Catalog, "web-2": origin.Both, "web-3": origin.Catalog})
-	wantText(t, f.get("/infra/hosts/web-2"), origin.Describe(origin.Both), "Greets &lt;people&gt;.")
+	awaitOrigins("the catalog has changed too", map[string]string{"web-1": drift.OriginCatalog, "web-2": drift.OriginBoth, "web-3": drift.OriginCatalog})
+	wantText(t, f.get("/infra/hosts/web-2"), drift.DescribeOrigin(drift.OriginBoth), "Greets &lt;people&gt;.")
 }

@@ -15,7 +15,6 @@ import (
 	"gyrum.ai/app/ui/exit"
 	"gyrum.ai/app/ui/term"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/record/problem"
 )
 
 const renameHelp = "let a machine that was applied as another host take the name of this record"
@@ -67,7 +66,7 @@ remains, 3 not confirmed, 4 another apply is running.`,
 			if a.DryRun {
 				return p.check(cmd, &selectionFlags{Selection: a.Selection, diffFlags: a.diffFlags}, checkFlags{speculate: true, applyWith: a.repeated()})
 			}
-			a.failsForProblems = p.getenv(problem.PassVariable) != "1"
+			a.failsForProblems = p.getenv(drift.PassProblemsVariable) != "1"
 			return p.change(cmd, a)
 		},
 	}

@@ -18,7 +18,6 @@ import (
 	"gyrum.ai/engine/doctor"
 	"gyrum.ai/engine/status"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/record/problem"
 	"gyrum.ai/internal/record/verdict"
 	"gyrum.ai/internal/util/advice"
 )
@@ -127,7 +126,7 @@ func checkedStatus(ctx context.Context, c engine.Config) (now status.Status, err
 }
 
 // asFindings returns the problems of a check in the form of doctor's own.
-func asFindings(problems []problem.Problem) (found []doctor.Finding) {
+func asFindings(problems []drift.Problem) (found []doctor.Finding) {
 	for _, p := range problems {
 		found = append(found, doctor.Finding{Kind: verdict.Kind(p.Code), Subject: p.Resource, Aspect: p.Fact,
 			What: p.Fact, Next: p.Remedy})
@@ -142,7 +141,7 @@ func withProblems(found, problems []doctor.Finding) []doctor.Finding {
 		_, timer, _ := strings.Cut(p.Subject, ":")
 		service := strings.TrimSuffix(timer, ".timer") + ".service"
 		hasFailed := func(f doctor.Finding) bool { return f.Kind == verdict.Failed && f.Subject == service }
-		return p.Kind == problem.BackupFailed && slices.ContainsFunc(found, hasFailed)
+		return p.Kind == drift.BackupFailed && slices.ContainsFunc(found, hasFailed)
 	}
 	return append(found, slices.DeleteFunc(problems, isRepeated)...)
 }

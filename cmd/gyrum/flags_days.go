@@ -3,7 +3,7 @@ package main
 import (
 	"github.com/spf13/pflag"
 
-	"gyrum.ai/internal/util/duration"
+	"gyrum.ai/app/rollout/filter"
 )
 
 // withDays is a duration flag that also takes days.
@@ -11,7 +11,7 @@ type withDays struct{ pflag.Value }
 
 // Set sets the value from the command line.
 func (v withDays) Set(s string) error {
-	d, err := duration.Parse(s)
+	d, err := filter.ParseDuration(s)
 	if err != nil {
 		return err
 	}

@@ -3,7 +3,7 @@ package main
 import (
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/app/change/chroot"
+	"gyrum.ai/app/change"
 	"gyrum.ai/engine"
 )
 
@@ -28,9 +28,9 @@ func (p *program) enterImage(cmd *cobra.Command, writes bool) error {
 			return usage("--image cannot be combined with --%s: an image is not booted and keeps no state", name)
 		}
 	}
-	p.flags.stateDir, p.flags.noCache = chroot.StateDir, p.flags.noCache || p.flags.cacheDir == ""
+	p.flags.stateDir, p.flags.noCache = change.ChrootStateDir, p.flags.noCache || p.flags.cacheDir == ""
 	if err := engine.InImage(); err != nil || !writes {
 		return err
 	}
-	return chroot.Isolate()
+	return change.IsolateChroot()
 }

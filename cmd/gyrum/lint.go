@@ -17,7 +17,6 @@ import (
 	"gyrum.ai/engine/catalog/evaluate"
 	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/engine/catalog/lint"
-	"gyrum.ai/internal/record/alerts"
 )
 
 func newLintCmd(p *program) *cobra.Command {
@@ -95,7 +94,7 @@ func (p *program) lint(c *engine.Catalog, fix bool, o lint.Options, format strin
 		p.explainLinks(c.Root(), found)
 	}
 	advice := []string{lint.RuleSlip, catalog.RuleEarlier, catalog.RuleUntracked, catalog.RuleUnrecorded,
-		"unconfigured-package", alerts.RuleSilent}
+		"unconfigured-package", catalog.RuleNoAlerts}
 	isAdvice := func(f catalog.Finding) bool { return slices.Contains(advice, f.Rule) }
 	found = slices.DeleteFunc(found, isAdvice)
 	if n := len(found); n > 0 {

@@ -9,7 +9,6 @@ import (
 
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/catalog/lint"
-	"gyrum.ai/internal/record/alerts"
 )
 
 // alertSettings are the fields of catalog.yaml or of a host's record that turn on alerts.
@@ -30,7 +29,7 @@ func (p *program) turnOnAlerts(root *os.Root) error {
 		have.Notify = cmp.Or(own.Notify, have.Notify)
 	}
 
-	missing := alerts.Missing(have.Schedule, have.Notify)
+	missing := catalog.MissingForAlerts(have.Schedule, have.Notify)
 	shown := "\n  " + strings.Join(missing, "\n  ")
 	switch {
 	case have.Schedule == "never" || have.Notify == "never":

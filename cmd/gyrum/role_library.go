@@ -17,7 +17,6 @@ import (
 	"gyrum.ai/app/ui/text"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/record/alerts"
 )
 
 func newRoleListCmd(p *program) *cobra.Command {
@@ -102,7 +101,7 @@ them. add overwrites no file. Commit role-library.json, by which role update rec
 				}
 				p.say("%s written; next, %s", plural(len(written), "file"), next)
 			})
-			if slices.Contains(roleNames(roles), alerts.Role) {
+			if slices.Contains(roleNames(roles), catalog.NotifyRole) {
 				return p.turnOnAlerts(root)
 			}
 			return nil

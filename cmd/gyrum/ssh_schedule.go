@@ -23,8 +23,7 @@ import (
 	"gyrum.ai/engine/host/process"
 	"gyrum.ai/engine/host/system"
 	"gyrum.ai/engine/journal"
-	"gyrum.ai/engine/patch/updates"
-	"gyrum.ai/engine/pause"
+	"gyrum.ai/engine/patch"
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/engine/status"
 	"gyrum.ai/engine/undo"
@@ -167,7 +166,7 @@ func (p *program) finishScheduledCheck(ctx context.Context, host schedule.Host, 
 	if failure != "" {
 		errs = append(errs, status.RecordFailure(fsys.System("/"), host.StateDir, status.Failure{Host: name, At: now, Error: failure}))
 	}
-	paused, err := pause.Read(local.FS(), host.StateDir, now)
+	paused, err := status.ReadPause(local.FS(), host.StateDir, now)
 	errs = append(errs, err)
 	known, err := status.Read(local.FS(), host.StateDir)
 	errs = append(errs, err)
@@ -201,7 +200,7 @@ func (p *program) reportScheduledCheck(ctx context.Context, host schedule.Host, 
 	s.Catalog = drift.Checkout{} // the host has no checkout
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
-	s.Updates = (&updates.Reader{CacheDir: p.cacheDir()}).Read(ctx)
+	s.Updates = (&patch.UpdatesReader{CacheDir: p.cacheDir()}).Read(ctx)
 	fmt.Fprint(p.out, p.style().Status(s, now))
 	return host.WriteMetrics(text.Metrics(s))
 }

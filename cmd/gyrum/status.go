@@ -13,7 +13,7 @@ import (
 	"gyrum.ai/app/ui/exit"
 	"gyrum.ai/app/ui/text"
 	"gyrum.ai/engine/catalog"
-	"gyrum.ai/engine/patch/updates"
+	"gyrum.ai/engine/patch"
 	"gyrum.ai/engine/status"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/util/advice"
@@ -77,7 +77,7 @@ func (p *program) showStatus(cmd *cobra.Command, known *status.Status, metrics b
 		ctx, cancel = context.WithTimeout(ctx, 6*time.Second)
 		defer cancel()
 	}
-	s.Updates = (&updates.Reader{CacheDir: p.cacheDir()}).Read(ctx)
+	s.Updates = (&patch.UpdatesReader{CacheDir: p.cacheDir()}).Read(ctx)
 	if metrics {
 		fmt.Fprint(p.out, text.Metrics(s))
 		return nil

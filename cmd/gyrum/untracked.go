@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"gyrum.ai/app/discover/untracked"
+	"gyrum.ai/app/discover"
 )
 
 func newUntrackedCmd(p *program) *cobra.Command {
@@ -33,7 +33,7 @@ such as a configuration file that somebody added by hand. It deletes nothing.`,
 				return err
 			}
 			defer e.Close()
-			found, err := untracked.Below(dir, "", e.DeclaredPaths())
+			found, err := discover.Untracked(dir, "", e.DeclaredPaths())
 			p.print(append([]string{}, found...), func() {
 				for _, path := range found {
 					fmt.Fprintln(p.out, path)

@@ -7,8 +7,7 @@ import (
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/format/systemdpath"
-	"gyrum.ai/internal/record/runstate"
+	"gyrum.ai/internal/format/unitfile"
 )
 
 // startedEarly is the reason of a restart that takes the place of a planned start.
@@ -35,7 +34,7 @@ func isRestartable(s *plan.Step) bool {
 }
 
 func isPackaged(unit host.UnitState) bool {
-	return unit.AliasOf != "" || !systemdpath.Local(unit.Fragment) // packages put aliases into /etc
+	return unit.AliasOf != "" || !unitfile.Local(unit.Fragment) // packages put aliases into /etc
 }
 
 // startsStopped reports whether the plan of the pass starts a unit that was missing or stopped.
@@ -64,7 +63,7 @@ func (r *run) hasActedAfterPackage(service *drift.Resource) bool {
 			hasInstalled = true
 			hasActed = false
 		case !hasInstalled:
-		case s.Decision.Verb == drift.Stop && runstate.Runs(s.Observation.Observed):
+		case s.Decision.Verb == drift.Stop && drift.IsRunning(s.Observation.Observed):
 			return true
 		case s.IsUnit():
 		case slices.ContainsFunc(s.Resource.Roles(), func(role string) bool { return slices.Contains(roles, role) }):

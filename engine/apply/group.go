@@ -13,7 +13,7 @@ import (
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/effect/readers"
-	"gyrum.ai/internal/history/undorole"
+	"gyrum.ai/internal/history"
 	"gyrum.ai/internal/record/outcome"
 )
 
@@ -98,7 +98,7 @@ func (r *run) execute(ctx context.Context, acting []*member, started time.Time) 
 	reliesOnStopped := plan.Relying(stopped, &r.Target)
 	for i, m := range acting {
 		role := m.step.Resource.Role
-		isOfRole := func(s *plan.Step) bool { return s.Resource.Role == role && !undorole.MixesRoles(role) }
+		isOfRole := func(s *plan.Step) bool { return s.Resource.Role == role && !history.MixesRoles(role) }
 		switch {
 		case dropped[i].With == "":
 		case len(stopped) > 0 && !slices.ContainsFunc(stopped, isOfRole) && !reliesOnStopped(m.step):

@@ -8,7 +8,6 @@ import (
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/record/outcome"
-	"gyrum.ai/internal/record/runstate"
 )
 
 // withoutLooking sets the result of a member if its action is not executed whatever the host is like now. The caller holds mu.
@@ -214,5 +213,5 @@ func isUp(s *plan.Step) bool {
 
 // failing reports whether a decision starts a service in one of the states that a crashing service passes through by itself.
 func failing(d *drift.Decision) bool {
-	return d != nil && d.Verb == drift.Start && runstate.IsFailing(d.Reason.Code)
+	return d != nil && d.Verb == drift.Start && drift.IsFailing(d.Reason.Code)
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/oklog/ulid/v2"
 
 	"gyrum.ai/engine/journal"
-	"gyrum.ai/internal/history/undorole"
+	"gyrum.ai/internal/history"
 	"gyrum.ai/internal/record/state"
 	"gyrum.ai/internal/system/files"
 	"gyrum.ai/internal/system/fsys"
@@ -101,7 +101,7 @@ func (b *Baseline) touchChanged(log *journal.Log) {
 			b.Records[id] = record
 		}
 	}
-	if len(changed) == 0 || len(log.Items) == 0 || !undorole.IsTemporary(log.Items[0].Role) {
+	if len(changed) == 0 || len(log.Items) == 0 || !history.IsTemporaryRole(log.Items[0].Role) {
 		return
 	}
 	for id, record := range b.Records { // an undo restores a line by its file, which has another id

@@ -10,7 +10,7 @@ import (
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/effect/gates"
 	"gyrum.ai/internal/format/sudoers"
-	"gyrum.ai/internal/history/kinds"
+	"gyrum.ai/internal/history"
 	"gyrum.ai/internal/history/reversal"
 	"gyrum.ai/internal/record/state"
 	"gyrum.ai/internal/system/files"
@@ -85,7 +85,7 @@ func AccessOf(r *drift.Resource) Access {
 	if r.CustomTraits != nil {
 		return NoAccess
 	}
-	kind := accessOfKind[kinds.Of(r)]
+	kind := accessOfKind[history.KindOf(r)]
 	if kind == NoAccess && writesLoginLines(r) {
 		kind = LoginLines
 	}
@@ -106,9 +106,9 @@ func writesLoginLines(r *drift.Resource) bool {
 	return r.Traits().Render == drift.RenderLines || r.Field("content") != nil || r.Field("source") != nil
 }
 
-var accessOfKind = map[kinds.Kind]Access{
-	kinds.SSHKey: SSHKey, kinds.Account: Account, kinds.DatabaseAccount: DatabaseAccount, kinds.Membership: Membership, kinds.Grant: Grant,
-	kinds.Unit: RunningUnit,
+var accessOfKind = map[history.Kind]Access{
+	history.SSHKey: SSHKey, history.Account: Account, history.DatabaseAccount: DatabaseAccount, history.Membership: Membership, history.Grant: Grant,
+	history.Unit: RunningUnit,
 }
 
 // CanReturn reports whether an entry of Declared.Access stays although its access is gone, since an

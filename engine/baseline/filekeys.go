@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/format/authorizedkeys"
+	"gyrum.ai/internal/format/sshdconfig"
 )
 
 // FileKey is an SSH key in the declared content of a whole file, which is how adopt declares keys.
@@ -16,7 +16,7 @@ type FileKey struct {
 	Key string `json:"key"`
 }
 
-// FileKeys has such keys by authorizedkeys.Blob.
+// FileKeys has such keys by sshdconfig.KeyBlob.
 type FileKeys map[string]FileKey
 
 // With returns the keys together with those in the whole files among some resources.
@@ -31,9 +31,9 @@ func (known FileKeys) With(resources []drift.Resource) FileKeys {
 
 		content, _ := r.Content.Open() // its observation reports an error
 		for line := range strings.Lines(string(content)) {
-			key := authorizedkeys.WithoutOptions(line)
+			key := sshdconfig.KeyWithoutOptions(line)
 			if key != "" {
-				all[authorizedkeys.Blob(key)] = FileKey{Path: r.Text("path"), Key: key}
+				all[sshdconfig.KeyBlob(key)] = FileKey{Path: r.Text("path"), Key: key}
 			}
 		}
 	}
@@ -42,7 +42,7 @@ func (known FileKeys) With(resources []drift.Resource) FileKeys {
 
 // AsResource returns a declaration of the key, whose id has the file and the key's comment.
 func (k FileKey) AsResource() drift.Resource {
-	_, comment, _ := strings.Cut(k.Key, authorizedkeys.Blob(k.Key))
+	_, comment, _ := strings.Cut(k.Key, sshdconfig.KeyBlob(k.Key))
 	id := strings.TrimSuffix(string(drift.File)+":"+k.Path+"#"+strings.TrimSpace(comment), "#")
 	declared, _ := json.Marshal(map[string]string{"id": id, "key": k.Key}) // texts can be encoded
 	return ResourceOf(declared)

@@ -3,7 +3,7 @@ package baseline
 import (
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/effect/gates"
-	"gyrum.ai/internal/history/kinds"
+	"gyrum.ai/internal/history"
 	"gyrum.ai/internal/util/canonical"
 )
 
@@ -33,7 +33,7 @@ func Revocations(items []drift.Item) (ids []string) {
 // GovernsLogins reports whether a resource is an SSH key, a sudo rule, a user or a membership,
 // whatever state it declares.
 func GovernsLogins(r *drift.Resource) bool {
-	return IsKeyOrRule(r) || kinds.Of(r) == kinds.Account || kinds.Of(r) == kinds.Membership
+	return IsKeyOrRule(r) || history.KindOf(r) == history.Account || history.KindOf(r) == history.Membership
 }
 
 // IsKeyOrRule reports whether a resource is an SSH key, or a file or a line that may have keys or
@@ -41,5 +41,5 @@ func GovernsLogins(r *drift.Resource) bool {
 func IsKeyOrRule(r *drift.Resource) bool {
 	kind, name := r.Owned()
 	holdsLogins := kind == drift.File && gates.Has(name, gates.HoldsLogins) && !gates.Has(name, gates.Restricts)
-	return holdsLogins || kinds.Of(r) == kinds.SSHKey
+	return holdsLogins || history.KindOf(r) == history.SSHKey
 }

@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/record/origin"
 	"gyrum.ai/internal/record/state"
 	"gyrum.ai/internal/system/files"
 	"gyrum.ai/internal/system/fsys"
@@ -37,9 +36,9 @@ func (s *Status) Origin(r *drift.Resource) string {
 	undone := s.Apply.At.After(s.Check.At) // only an undo or a cleanup is recorded without a check
 	switch digest := s.InSync[r.ID]; {
 	case digest == "":
-		return origin.New
+		return drift.OriginNew
 	case digest == canonical.Digest(r.Declared) && len(r.Secrets) == 0 && !undone:
-		return origin.Host
+		return drift.OriginHost
 	}
-	return origin.Unknown
+	return drift.OriginUnknown
 }

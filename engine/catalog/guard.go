@@ -10,7 +10,7 @@ import (
 
 	"gyrum.ai/engine/catalog/internal/tree"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/system/reserved"
+	"gyrum.ai/internal/system/files"
 	"gyrum.ai/internal/util/canonical"
 )
 
@@ -41,7 +41,7 @@ func (c *Catalog) Quorum() int {
 
 // Guard returns the host's guard. It is the same in the catalog that Alone returns, except for holds that have ended.
 func (p *HostPlan) Guard() (g Guard, err error) {
-	const signersFile = reserved.Config + "/signers"
+	const signersFile = files.ConfigDir + "/signers"
 	g.Enforce = p.Enforced()
 	var enforced, signers []drift.Resource
 	for _, r := range p.Resources {

@@ -10,13 +10,11 @@ import (
 	"strconv"
 	"strings"
 
-	"gyrum.ai/internal/backend/firewall"
 	"gyrum.ai/internal/backend/nftables"
 	"gyrum.ai/internal/backend/ufw"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/format/unitfile"
 	"gyrum.ai/internal/manifest/declares"
-	"gyrum.ai/internal/record/runstate"
 	"gyrum.ai/internal/system/docker"
 	"gyrum.ai/internal/system/livestate"
 	"gyrum.ai/internal/util/canonical"
@@ -39,7 +37,7 @@ var (
 // that fails leads to no warning, since the check of the firewall or the verdict reports the failure.
 type Firewall struct {
 	Docker    docker.Reader
-	Lister    firewall.Lister
+	Lister    nftables.Lister
 	Resources []drift.Resource
 	// Files has the host's unit files and rule sets.
 	Files unitfile.Source
@@ -167,7 +165,7 @@ func (f Firewall) skips(ctx context.Context, tables []string, name string) bool 
 
 // filtersForwarding reports whether somebody has loaded rules for the packets that Docker forwards.
 func (f Firewall) filtersForwarding(ctx context.Context) bool {
-	if ufw.ParseLive(f.list(ctx, firewall.Query{Kind: firewall.IPTables})).FiltersDocker() {
+	if ufw.ParseLive(f.list(ctx, nftables.Query{Kind: nftables.QueryIPTables})).FiltersDocker() {
 		return true
 	}
 	return slices.ContainsFunc(f.loadedTables(ctx), func(t nftables.Table) bool {
@@ -184,14 +182,14 @@ func (f Firewall) hasDockersRules(ctx context.Context) bool {
 }
 
 func (f Firewall) loadedTables(ctx context.Context) []nftables.Table {
-	return nftables.ParseTables(f.list(ctx, firewall.Query{Kind: firewall.Tables}))
+	return nftables.ParseTables(f.list(ctx, nftables.Query{Kind: nftables.QueryTables}))
 }
 
 func (f Firewall) rulesOf(ctx context.Context, t nftables.Table) string {
-	return nftables.Stable(f.list(ctx, firewall.Query{Kind: firewall.Table, Table: t}))
+	return nftables.Stable(f.list(ctx, nftables.Query{Kind: nftables.QueryTable, Table: t}))
 }
 
-func (f Firewall) list(ctx context.Context, q firewall.Query) string {
+func (f Firewall) list(ctx context.Context, q nftables.Query) string {
 	listing, err := f.Lister.List(ctx, q)
 	if err != nil {
 		return ""
@@ -215,7 +213,7 @@ func (f Firewall) flushes(res *drift.Resource, observed []byte, action *drift.De
 // jobOf returns what systemd does for the action on a unit, or "" if the action changes only its files.
 func jobOf(observed []byte, action *drift.Decision) string {
 	params := canonical.Members(action.Params)
-	isActive := runstate.Runs(observed)
+	isActive := drift.IsRunning(observed)
 	switch {
 	case action.Verb == drift.Start && !isActive:
 		return "start"

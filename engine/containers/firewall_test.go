@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/internal/backend/firewall"
+	"gyrum.ai/internal/backend/nftables"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/format/unitfile"
 	"gyrum.ai/internal/system/docker"
@@ -19,14 +19,14 @@ import (
 // kernel has the listings of a firewall by the kind of query, or by table.
 type kernel map[string]string
 
-func (k kernel) List(_ context.Context, q firewall.Query) (string, error) {
-	if q.Kind == firewall.Table {
+func (k kernel) List(_ context.Context, q nftables.Query) (string, error) {
+	if q.Kind == nftables.QueryTable {
 		return k[q.Table.String()], nil
 	}
 	return k[q.Kind], nil
 }
 
-var withDocker = kernel{firewall.Tables: "table ip nat\n", "table ip nat": "table ip nat {\nchain DOCKER {\n}\n}"}
+var withDocker = kernel{nftables.QueryTables: "table ip nat\n", "table ip nat": "table ip nat {\nchain DOCKER {\n}\n}"}
 
 func resource(t *testing.T, kind, name string, fields map[string]any) drift.Resource {
 	declared, err := json.Marshal(fields)
@@ -86,9 +86,9 @@ func TestAPublishedPortThatBypassesATable(t *testing.T) {
 		"closed for one source":   {"0.0.0.0", "tcp", input("accept", "ip saddr 192.0.2.1 tcp dport 8080 drop"), nil, false},
 		"a forward chain":         {"0.0.0.0", "tcp", input("drop", "") + forward, nil, false},
 		"an empty forward chain":  {"0.0.0.0", "tcp", input("drop", "") + strings.Replace(forward, "drop", "accept", 1), nil, true},
-		"one in another table":    {"0.0.0.0", "tcp", input("drop", ""), kernel{firewall.Tables: "table inet f\n", "table inet f": "table inet f {\n" + forward + "}"}, false},
-		"Docker's own":            {"0.0.0.0", "tcp", input("drop", ""), kernel{firewall.Tables: "table ip filter\n", "table ip filter": "table ip filter {\n" + forward + "}"}, true},
-		"rules in DOCKER-USER":    {"0.0.0.0", "tcp", input("drop", ""), kernel{firewall.IPTables: "*filter\n-A DOCKER-USER -i eth0 -j DROP\nCOMMIT\n"}, false},
+		"one in another table":    {"0.0.0.0", "tcp", input("drop", ""), kernel{nftables.QueryTables: "table inet f\n", "table inet f": "table inet f {\n" + forward + "}"}, false},
+		"Docker's own":            {"0.0.0.0", "tcp", input("drop", ""), kernel{nftables.QueryTables: "table ip filter\n", "table ip filter": "table ip filter {\n" + forward + "}"}, true},
+		"rules in DOCKER-USER":    {"0.0.0.0", "tcp", input("drop", ""), kernel{nftables.QueryIPTables: "*filter\n-A DOCKER-USER -i eth0 -j DROP\nCOMMIT\n"}, false},
 	} {
 		port := docker.Port{Host: netip.AddrPortFrom(netip.MustParseAddr(c.host), 8080), Container: 80, Protocol: c.protocol}
 		daemon := dockertest.Start(t, webWith(func(c *docker.Container) { c.Ports = []docker.Port{port} })...)

@@ -24,7 +24,6 @@ import (
 	"gyrum.ai/internal/system/fsys"
 	"gyrum.ai/internal/system/initroot"
 	"gyrum.ai/internal/system/ports"
-	"gyrum.ai/internal/system/reserved"
 	"gyrum.ai/internal/util/tool"
 )
 
@@ -64,7 +63,7 @@ func units(ctx context.Context, m Machine) ([]Finding, unitSurvey) {
 	}
 	// The undo's unit starts again and again while an apply outlasts its time for a confirmation.
 	all = slices.DeleteFunc(all, func(u systemd.Surveyed) bool {
-		isWaitingUndo := u.ID == reserved.UndoUnit+".service" && u.ActiveState != "failed"
+		isWaitingUndo := u.ID == files.UndoUnit+".service" && u.ActiveState != "failed"
 		return isWaitingUndo || strings.HasPrefix(u.ID, "docker-") && containerScope().MatchString(u.ID)
 	})
 

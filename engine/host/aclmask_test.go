@@ -10,7 +10,6 @@ import (
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/host/hosttest"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/record/problem"
 	"gyrum.ai/internal/system/fsys"
 )
 
@@ -79,8 +78,8 @@ func TestAMaskedEntryIsAProblemWithItsRemedy(t *testing.T) {
 			found := host.NewReader(reading, resources).Doubts()(&resources[0], "")
 
 			remedy := ""
-			if i := slices.IndexFunc(found, func(r drift.Reason) bool { return r.Code == problem.ACLMasked }); i >= 0 {
-				remedy = problem.Of(found[i].Code, "", found[i].Text).Remedy
+			if i := slices.IndexFunc(found, func(r drift.Reason) bool { return r.Code == drift.ACLMasked }); i >= 0 {
+				remedy = drift.ProblemOf(found[i].Code, "", found[i].Text).Remedy
 			}
 			if remedy != c.remedy {
 				t.Errorf("want the remedy %q in %+v", c.remedy, found)

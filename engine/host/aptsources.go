@@ -5,12 +5,12 @@ import (
 	"strings"
 
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/format/deb822"
+	"gyrum.ai/internal/format/aptsource"
 	"gyrum.ai/internal/record/fault"
 	"gyrum.ai/internal/record/outcome"
 )
 
-// aptHost implements aptfiles.Host.
+// aptHost implements overrides.AptHost.
 type aptHost struct{ liveReader }
 
 func (r aptHost) Undeclared(dir string) ([]string, error) {
@@ -88,7 +88,7 @@ func (w *Writer) testSource(ctx context.Context, res *drift.Resource, content []
 
 // keysOf returns the values of Signed-By in a .sources file.
 func keysOf(source []byte) (keys string) {
-	for fields := range deb822.Stanzas(string(source)) {
+	for fields := range aptsource.Stanzas(string(source)) {
 		keys += fields["signed-by"]
 	}
 	return keys

@@ -5,7 +5,7 @@ import (
 	"path"
 
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/manifest/implied"
+	"gyrum.ai/internal/manifest/declares"
 	"gyrum.ai/internal/record/fault"
 	"gyrum.ai/internal/system/files"
 	"gyrum.ai/internal/system/fsys"
@@ -47,7 +47,7 @@ func (w *Writer) makeImplied(ctx context.Context, res *drift.Resource, mode stri
 
 // unusableHome returns why the symlink at the path of an implied home does not serve as one, or "".
 func (r *Reader) unusableHome(p string, s files.Stat) string {
-	if res := r.implied[path.Clean(p)]; res == nil || s.Kind != fsys.KindSymlink || implied.KindOf(res) != implied.Home {
+	if res := r.implied[path.Clean(p)]; res == nil || s.Kind != fsys.KindSymlink || declares.ImpliedKind(res) != declares.ImpliedHome {
 		return ""
 	}
 	end, _, err := r.tree.Follow(p)

@@ -10,12 +10,10 @@ import (
 	"gyrum.ai/internal/backend/hostname"
 	"gyrum.ai/internal/backend/mount"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/effect/hba"
 	"gyrum.ai/internal/effect/needs"
+	"gyrum.ai/internal/effect/overrides"
 	"gyrum.ai/internal/effect/readers"
-	"gyrum.ai/internal/effect/variables"
-	"gyrum.ai/internal/history/undorole"
-	"gyrum.ai/internal/record/problem"
+	"gyrum.ai/internal/history"
 	"gyrum.ai/internal/record/state"
 	"gyrum.ai/internal/system/livestate"
 )
@@ -35,7 +33,7 @@ func (r *Reader) Doubts() func(res *drift.Resource, verb drift.Verb) []drift.Rea
 				all = append(all, drift.Reason{Code: code, Text: text})
 			}
 		}
-		isDropped := res.Pruned != "" || strings.HasPrefix(res.Role, undorole.Cleanup)
+		isDropped := res.Pruned != "" || strings.HasPrefix(res.Role, history.CleanupRole)
 		ends := isDropped && (verb == drift.Stop || verb == drift.Disable || verb != "" && res.Traits().OwnsA(drift.User))
 		removes := verb == drift.Remove || verb == drift.Stop && livestate.IsMount(res) || ends
 		switch {
@@ -48,22 +46,22 @@ func (r *Reader) Doubts() func(res *drift.Resource, verb drift.Verb) []drift.Rea
 			add("still-needed", survey().Warning(res, true))
 			all = append(all, r.readers.OfAbsence(context.Background(), res)...)
 		case res.Traits().Checks(drift.ConflictRepository) && verb == "":
-			add(problem.Uncertain, aptHost{liveReader{r}}.unfetchedSource(res))
+			add(drift.Uncertain, aptHost{liveReader{r}}.unfetchedSource(res))
 		case givesGroups(res) && verb == "":
 			all = missingGroups(r, res)
 		case slices.Contains(res.Traits().Restores, "transient") && verb == "":
 			add("name-unresolved", r.unresolvedName(res.Text("name")))
 		case editsPart(res) && pathOf(res) == "/etc/hosts":
 			add("boot-uncertain", hostname.HostsWarning(liveReader{r}))
-		case path.Base(pathOf(res)) == hba.FileName:
+		case path.Base(pathOf(res)) == overrides.HBAFile:
 			all = hiddenRule(r, res, verb != "")
 		case livestate.BorrowsPath(res):
 			all = aclHost(r).Warnings(res, verb == "")
 		case editsPart(res) && verb == "":
-			all = variables.LaterLine(liveReader{r}, res)
+			all = overrides.VariableInLaterLine(liveReader{r}, res)
 		case res.Traits().Render == drift.RenderEnv:
 			add("quotes-misread", r.containers.Warning(liveReader{r}, res))
-			add(problem.Overridden, variables.LaterFile(liveReader{r}, res))
+			add(drift.Overridden, overrides.VariableInLaterFile(liveReader{r}, res))
 		}
 		return all
 	}
@@ -96,7 +94,7 @@ func hiddenRule(r *Reader, res *drift.Resource, willChange bool) []drift.Reason 
 	if isWhole {
 		own = string(text)
 	}
-	hidden := hba.Find(string(text), own)
+	hidden := overrides.HiddenRules(string(text), own)
 	if len(hidden) == 0 {
 		return nil
 	}
@@ -109,9 +107,9 @@ func hiddenRule(r *Reader, res *drift.Resource, willChange bool) []drift.Reason 
 		if res.Text("before")+res.Text("after") == "" {
 			warning += ", and declare its place, as in after: '^# TYPE'"
 		}
-		return []drift.Reason{{Code: problem.Overridden, Text: warning}}
+		return []drift.Reason{{Code: drift.Overridden, Text: warning}}
 	}
-	return []drift.Reason{{Code: problem.Overruled, Text: hidden[0].String()}}
+	return []drift.Reason{{Code: drift.Overruled, Text: hidden[0].String()}}
 }
 
 // unresolvedName returns a warning if gyrum has set a hostname that does not resolve, or "".

@@ -4,11 +4,11 @@ import (
 	"bytes"
 	"cmp"
 
-	"gyrum.ai/internal/effect/layers"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/effect/overrides"
 	"gyrum.ai/internal/format"
 	"gyrum.ai/internal/format/ini"
 	"gyrum.ai/internal/record/fault"
-	"gyrum.ai/internal/record/problem"
 	"gyrum.ai/internal/system/fsys"
 )
 
@@ -38,7 +38,7 @@ func (c configFiles) Text(p string) (*format.Text, error) {
 // if an undeclared file does. The plan may still change a declared one.
 func (r *Reader) addOverride(reply *lineReply, e ini.Entry, text *format.Text) error {
 	files := configFiles{r}
-	o, err := layers.Find(e, text, files)
+	o, err := overrides.InLaterLayer(e, text, files)
 	switch {
 	case err != nil:
 		reply.Note = "cannot tell whether another file overrides the key: " + err.Error()
@@ -56,9 +56,9 @@ func (r *Reader) addOverride(reply *lineReply, e ini.Entry, text *format.Text) e
 	}
 
 	reply.Overridden = o.Text
-	reply.OverriddenCode = problem.Overridden
+	reply.OverriddenCode = drift.Overridden
 	if (liveReader{r}).DeclaresLine(o.Path, later.Bytes, o.Line) {
-		reply.OverriddenCode = problem.Overruled
+		reply.OverriddenCode = drift.Overruled
 	}
 	return nil
 }

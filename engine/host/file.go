@@ -12,9 +12,9 @@ import (
 	"strings"
 
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/effect/aptfiles"
 	"gyrum.ai/internal/effect/cron"
-	"gyrum.ai/internal/manifest/keep"
+	"gyrum.ai/internal/effect/overrides"
+	"gyrum.ai/internal/manifest/declares"
 	"gyrum.ai/internal/record/fault"
 	"gyrum.ai/internal/system/files"
 	"gyrum.ai/internal/system/fsys"
@@ -111,7 +111,7 @@ func (r *Reader) fileStat(ctx context.Context, q pathRequest) (statReply, error)
 		return statReply{}, err
 	}
 	reply, err := r.describe(q.Path, s)
-	conflict, cerr := aptfiles.Conflict(ctx, aptHost{liveReader{r}}, q.Path)
+	conflict, cerr := overrides.AptConflict(ctx, aptHost{liveReader{r}}, q.Path)
 	reply.Refused = cmp.Or(r.refused(q.Path, s), r.unusableHome(q.Path, s), conflict)
 	if res := r.byPath[q.Path]; res != nil && !editsPart(res) {
 		why := r.sshd.Override(ctx, res)
@@ -129,7 +129,7 @@ func (r *Reader) fileStat(ctx context.Context, q pathRequest) (statReply, error)
 
 // describe returns the reply for a path, with the names of owner and group.
 func (r *Reader) describe(p string, s files.Stat) (statReply, error) {
-	if err := keep.Check(r.byPath[path.Clean(p)], r.hasAccountKeep); err != nil {
+	if err := declares.CheckKeep(r.byPath[path.Clean(p)], r.hasAccountKeep); err != nil {
 		return statReply{}, err
 	}
 	if !s.Exists {

@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/history/undorole"
-	"gyrum.ai/internal/manifest/keep"
+	"gyrum.ai/internal/history"
+	"gyrum.ai/internal/manifest/declares"
 	"gyrum.ai/internal/system/fetch"
 	"gyrum.ai/internal/system/files"
 	"gyrum.ai/internal/system/fsys"
@@ -48,9 +48,9 @@ func keepsOmitted(res *drift.Resource) bool {
 // hasAccountKeep reports whether the host has a user or group named keep.
 func (r *Reader) hasAccountKeep(kind drift.ThingKind) (exists bool, err error) {
 	if kind == drift.User {
-		_, exists, err = r.cfg.Accounts.User(keep.Word)
+		_, exists, err = r.cfg.Accounts.User(declares.Keep)
 	} else {
-		_, exists, err = r.cfg.Accounts.Group(keep.Word)
+		_, exists, err = r.cfg.Accounts.Group(declares.Keep)
 	}
 	return exists, err
 }
@@ -165,7 +165,7 @@ func (w *Writer) replaceForeign(ctx context.Context, p, kind string, a Access) (
 	}
 	name, content := w.r.newContent(res)
 	pinned := res.Traits().Render == drift.RenderDownload && res.Text("sha256") != ""
-	if content == nil && !pinned && !(w.r.cfg.Undoing && undorole.RestoresFiles(res.Role)) {
+	if content == nil && !pinned && !(w.r.cfg.Undoing && history.RestoresFiles(res.Role)) {
 		return false, nil
 	}
 	if a.Owner == "" { // only the mode changes

@@ -10,7 +10,7 @@ import (
 
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/format/envfile"
-	"gyrum.ai/internal/history/undorole"
+	"gyrum.ai/internal/history"
 	"gyrum.ai/internal/manifest/placeholder"
 	"gyrum.ai/internal/record/fault"
 	"gyrum.ai/internal/system/fsys"
@@ -51,7 +51,7 @@ var (
 func (r *Reader) Compare(ctx context.Context, res *drift.Resource, limit int64) (c Comparison, ok bool, err error) {
 	once, vars := r.hadSecrets(pathOf(res)), declaredVars(res)
 	_, secret := res.Secrets["content"]
-	isRemovedByUndo := undorole.RestoresFiles(res.Role) && res.Traits().OwnsA(drift.File) && res.Text("state") == absent
+	isRemovedByUndo := history.RestoresFiles(res.Role) && res.Traits().OwnsA(drift.File) && res.Text("state") == absent
 	switch {
 	case secret:
 		return c, true, ErrSecretContent

@@ -5,9 +5,9 @@ import (
 	"strings"
 	"time"
 
-	"gyrum.ai/internal/backend/firewall"
 	"gyrum.ai/internal/backend/hostname"
 	"gyrum.ai/internal/backend/locale"
+	"gyrum.ai/internal/backend/nftables"
 	"gyrum.ai/internal/backend/timezone"
 	"gyrum.ai/internal/record/fault"
 	"gyrum.ai/internal/record/state"
@@ -49,7 +49,7 @@ func (r liveReader) RunningName(ctx context.Context) (string, error) {
 	if r.cfg.Firewall == nil {
 		return "", fault.New(fault.Unavailable, "this host has no running kernel to query")
 	}
-	return r.cfg.Firewall.List(ctx, firewall.Query{Kind: firewall.Hostname})
+	return r.cfg.Firewall.List(ctx, nftables.Query{Kind: nftables.QueryHostname})
 }
 
 // RunTool runs a program of the system. The error quotes its messages.

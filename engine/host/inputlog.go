@@ -7,7 +7,7 @@ import (
 	"slices"
 	"sync"
 
-	"gyrum.ai/internal/format/systemdpath"
+	"gyrum.ai/internal/format/unitfile"
 	"gyrum.ai/internal/record/fault"
 	"gyrum.ai/internal/record/state"
 	"gyrum.ai/internal/system/fsys"
@@ -33,7 +33,7 @@ type inputLog struct {
 	// Changes is keyed by resolved path, or by the ID of a package or command. A path with a trailing slash is a tree that was removed.
 	Changes map[string]InputChange `json:"changes"`
 	// definitions are the keys that are unit files or drop-ins.
-	definitions map[systemdpath.Definition][]string
+	definitions map[unitfile.Definition][]string
 }
 
 // inputLogCache holds the parsed log until it is written or the reader forgets its answers.
@@ -59,9 +59,9 @@ func (r *Reader) inputLog() (*inputLog, error) {
 	if err != nil && fault.Of(err).Code != fault.PermissionDenied {
 		return nil, err
 	}
-	log.definitions = map[systemdpath.Definition][]string{}
+	log.definitions = map[unitfile.Definition][]string{}
 	for p := range log.Changes {
-		if d, ok := systemdpath.DefinitionAt(p); ok {
+		if d, ok := unitfile.DefinitionAt(p); ok {
 			log.definitions[d] = append(log.definitions[d], p)
 		}
 	}
@@ -103,7 +103,7 @@ func (r *Reader) InspectInput(p string) (InputFact, error) {
 // definitionsOf returns the unit files and drop-ins of a unit that applies have changed, sorted.
 func (l *inputLog) definitionsOf(unit string) []string {
 	var paths []string
-	for _, d := range systemdpath.Definitions(unit) {
+	for _, d := range unitfile.Definitions(unit) {
 		paths = append(paths, l.definitions[d]...)
 	}
 	slices.Sort(paths)

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"sync"
 
-	"gyrum.ai/internal/backend/firewall"
 	"gyrum.ai/internal/backend/nftables"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/effect/readers"
@@ -106,7 +105,7 @@ func (w liveWriter) RecordReadback(name, input, output string) error {
 // listings caches the firewall's listings, so that the number of processes does not grow with the number of rules.
 type listings struct {
 	mu   sync.Mutex
-	kept map[firewall.Query]string
+	kept map[nftables.Query]string
 }
 
 func (l *listings) forget() {
@@ -115,7 +114,7 @@ func (l *listings) forget() {
 	l.kept = nil
 }
 
-func (r liveReader) ListFirewall(ctx context.Context, q firewall.Query) (string, error) {
+func (r liveReader) ListFirewall(ctx context.Context, q nftables.Query) (string, error) {
 	if r.cfg.Firewall == nil {
 		return "", fault.New(fault.Unavailable, "this host has no running firewall to query")
 	}
@@ -127,7 +126,7 @@ func (r liveReader) ListFirewall(ctx context.Context, q firewall.Query) (string,
 	}
 	text, err := r.cfg.Firewall.List(ctx, q)
 	if l.kept == nil {
-		l.kept = map[firewall.Query]string{}
+		l.kept = map[nftables.Query]string{}
 	}
 	if err == nil {
 		l.kept[q] = text
@@ -137,16 +136,16 @@ func (r liveReader) ListFirewall(ctx context.Context, q firewall.Query) (string,
 
 // LoadedRules returns the stable part of a table in the kernel.
 func (r liveReader) LoadedRules(ctx context.Context, t nftables.Table) (rules string, loaded bool, err error) {
-	tables, err := r.ListFirewall(ctx, firewall.Query{Kind: firewall.Tables})
+	tables, err := r.ListFirewall(ctx, nftables.Query{Kind: nftables.QueryTables})
 	if err != nil || !slices.Contains(strings.Split(tables, "\n"), t.String()) {
 		return "", false, err
 	}
-	listing, err := r.ListFirewall(ctx, firewall.Query{Kind: firewall.Table, Table: t})
+	listing, err := r.ListFirewall(ctx, nftables.Query{Kind: nftables.QueryTable, Table: t})
 	return nftables.Stable(listing), true, err
 }
 
 func (r liveReader) LoadedTables(ctx context.Context) []nftables.Table {
-	tables, _ := r.ListFirewall(ctx, firewall.Query{Kind: firewall.Tables})
+	tables, _ := r.ListFirewall(ctx, nftables.Query{Kind: nftables.QueryTables})
 	return nftables.ParseTables(tables)
 }
 

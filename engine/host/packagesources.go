@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/effect/aptfiles"
+	"gyrum.ai/internal/effect/overrides"
 	"gyrum.ai/internal/record/fault"
 )
 
@@ -51,7 +51,7 @@ func (w *Writer) withUsableSources(ctx context.Context, changes []*change) []*ch
 // isPackageSource reports whether a resource declares a source file that apt reads now.
 func (r *Reader) isPackageSource(res *drift.Resource) bool {
 	p := pathOf(res)
-	reads := p == aptfiles.Main && res.Content != nil || aptfiles.IsPart(p)
+	reads := p == overrides.AptMain && res.Content != nil || overrides.IsAptPart(p)
 	if !reads || res.Text("state") == absent {
 		return false
 	}

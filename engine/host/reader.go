@@ -10,16 +10,14 @@ import (
 	"time"
 
 	"gyrum.ai/internal/backend/compose"
-	"gyrum.ai/internal/backend/firewall"
+	"gyrum.ai/internal/backend/nftables"
 	"gyrum.ai/internal/backend/program"
 	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/effect/overrides"
 	"gyrum.ai/internal/effect/readers"
 	"gyrum.ai/internal/effect/sshd"
-	"gyrum.ai/internal/effect/variables"
 	"gyrum.ai/internal/history/withheld"
 	"gyrum.ai/internal/record/fault"
-	"gyrum.ai/internal/record/livekind"
-	"gyrum.ai/internal/record/secretdigest"
 	"gyrum.ai/internal/system/docker"
 	"gyrum.ai/internal/system/files"
 	"gyrum.ai/internal/system/fsys"
@@ -49,9 +47,9 @@ type ReadConfig struct {
 	Units    Units
 	Secrets  Secrets
 	// SecretDigests is nil unless secrets are recorded for a scheduled check, or withheld from one.
-	SecretDigests *secretdigest.Set
+	SecretDigests *withheld.Digests
 	// Firewall is nil for a host whose kernel cannot be asked.
-	Firewall firewall.Lister
+	Firewall nftables.Lister
 	// Mounts is nil for a host without a PID 1.
 	Mounts MountTable
 	// Sockets is nil for a host without local servers.
@@ -110,7 +108,7 @@ type Reader struct {
 	answers    answers
 	projects   compose.Cache
 	managed    managedPaths
-	containers variables.Containers
+	containers overrides.Containers
 	logged     inputLogCache
 	sshd       *sshd.Server
 	readers    *readers.Survey
@@ -161,7 +159,7 @@ func NewReader(cfg ReadConfig, resources []drift.Resource) *Reader {
 			r.withSecrets = append(r.withSecrets, res)
 		}
 		r.noteMembership(res)
-		if field := livestate.Field(res.Traits(), livekind.Permissions); field != "" {
+		if field := livestate.Field(res.Traits(), drift.LivePermissions); field != "" {
 			r.declaredPermissions[path.Clean(res.Text(field))] = true
 		}
 		p := pathOf(res)

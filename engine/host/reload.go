@@ -6,7 +6,7 @@ import (
 	"path"
 	"slices"
 
-	"gyrum.ai/internal/format/systemdpath"
+	"gyrum.ai/internal/format/unitfile"
 	"gyrum.ai/internal/record/fault"
 	"gyrum.ai/internal/record/state"
 	"gyrum.ai/internal/util/canonical"
@@ -26,13 +26,13 @@ type unitChange struct {
 // needsReload reports whether systemd reads its units again after a change. Generators skip files that are not executable, so for their
 // sources the mode counts too.
 func (w *Writer) needsReload(c *change) bool {
-	if systemdpath.IsSource(c.Target) {
+	if unitfile.IsSource(c.Target) {
 		return true
 	}
 	if !c.file.content && !c.file.final {
 		return false
 	}
-	isUnitFile := systemdpath.Holds(c.Target) || systemdpath.Holds(w.r.realPath(c.Target))
+	isUnitFile := unitfile.Holds(c.Target) || unitfile.Holds(w.r.realPath(c.Target))
 	return isUnitFile || w.mayFeedGenerator(c.Target)
 }
 
@@ -63,7 +63,7 @@ func (w *Writer) loadTimers(ctx context.Context) error {
 	changes, _ := w.readMark() // the reload at the end reports the error
 	w.mu.Unlock()
 
-	isOfTimer := func(c unitChange) bool { return path.Ext(systemdpath.UnitOf(c.Path)) == ".timer" }
+	isOfTimer := func(c unitChange) bool { return path.Ext(unitfile.UnitOf(c.Path)) == ".timer" }
 	if !slices.ContainsFunc(changes, isOfTimer) {
 		return nil
 	}
@@ -112,7 +112,7 @@ func (w *Writer) reload(ctx context.Context, asked *unitChange) error {
 
 // resetFailed clears the failures of a unit whose definition has changed.
 func (w *Writer) resetFailed(ctx context.Context, c unitChange) error {
-	unit := systemdpath.UnitOf(c.Path)
+	unit := unitfile.UnitOf(c.Path)
 	if unit == "" {
 		return nil
 	}

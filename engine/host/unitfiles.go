@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/internal/format/systemdpath"
+	"gyrum.ai/internal/format/unitfile"
 	"gyrum.ai/internal/system/files"
 	"gyrum.ai/internal/system/fsys"
 )
@@ -30,7 +30,7 @@ func (w *Writer) watchUnitFiles(ctx context.Context, e Effect, perform func() er
 	for p, info := range after {
 		// The ctime is reliable only for packaged files: dpkg writes each once, under a temporary name first. A maintainer
 		// script may write a file in /etc several times.
-		if _, was := before[p]; !was && systemdpath.Packaged(p) && info.Kind != fsys.KindDirectory {
+		if _, was := before[p]; !was && unitfile.Packaged(p) && info.Kind != fsys.KindDirectory {
 			w.cfg.Units.UnitFileAppeared(p, info.CTime)
 		}
 	}
@@ -63,9 +63,9 @@ func (w *Writer) unitFiles() map[string]fsys.Info {
 	tree := w.tree.Tree
 	tree.DirCache = &files.DirCache{}
 	defer tree.DirCache.Forget()
-	for _, dir := range slices.Concat(systemdpath.Folders(), systemdpath.Sources()) {
+	for _, dir := range slices.Concat(unitfile.Folders(), unitfile.Sources()) {
 		real, err := tree.Resolve(dir)
-		if err != nil || real != dir || systemdpath.Generated(dir) { // on a merged /usr, /lib is another name of /usr/lib
+		if err != nil || real != dir || unitfile.Generated(dir) { // on a merged /usr, /lib is another name of /usr/lib
 			continue
 		}
 		if s, err := tree.StatUnchecked(dir); err == nil && s.Exists && s.Kind != fsys.KindDirectory {

@@ -4,13 +4,13 @@ import (
 	"context"
 	"strings"
 
-	"gyrum.ai/internal/format/systemdpath"
+	"gyrum.ai/internal/format/unitfile"
 )
 
 // hasOtherGenerators reports whether the host has a generator that is not systemd's own. Nothing lists the files that such a generator
 // reads, so every input of a unit may be one: Ubuntu derives the port of ssh.socket from sshd_config.
 func (r *Reader) hasOtherGenerators() bool {
-	for _, dir := range systemdpath.Generators() {
+	for _, dir := range unitfile.Generators() {
 		names, _, _ := r.own.Names(dir, maxUnitFiles) // most of the directories do not exist
 		packaged := strings.HasPrefix(strings.TrimPrefix(dir, "/usr"), "/lib/")
 		for _, name := range names {
@@ -55,7 +55,7 @@ func (w *Writer) outdatedByGenerator(ctx context.Context, jobs []*change) *unitC
 // removesQuadletOf reports whether the quadlet that defines a unit exists and is declared absent.
 func (r *Reader) removesQuadletOf(unit string) bool {
 	for p, res := range r.byPath {
-		if systemdpath.Quadlet(p) && systemdpath.Defines(p, unit) && res.Text("state") == "absent" {
+		if unitfile.Quadlet(p) && unitfile.Defines(p, unit) && res.Text("state") == "absent" {
 			if exists, _, _ := r.own.Exists(p); exists {
 				return true
 			}

@@ -7,8 +7,7 @@ import (
 	"strings"
 
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/format/systemdpath"
-	"gyrum.ai/internal/record/livekind"
+	"gyrum.ai/internal/format/unitfile"
 	"gyrum.ai/internal/system/livestate"
 	"gyrum.ai/internal/util/canonical"
 )
@@ -53,7 +52,7 @@ func Split(all []drift.Resource, live func(typ string) bool) (onDisk []drift.Res
 // whole returns why nothing of a resource can be applied to an image, or "".
 func whole(r *drift.Resource, all []drift.Resource, mounts []string, live func(string) bool) string {
 	switch kind, name := r.Owned(); {
-	case live(r.Type) && livestate.Field(r.Traits(), livekind.PackageInput) == "": // the image's packages need their inputs
+	case live(r.Type) && livestate.Field(r.Traits(), drift.LivePackageInput) == "": // the image's packages need their inputs
 		return "live state"
 	case volatile(r.Text("path")):
 		return "the path is not on disk"
@@ -77,7 +76,7 @@ func volatile(path string) bool {
 }
 
 func isQuadletOf(file, unit string) bool {
-	return slices.ContainsFunc(systemdpath.QuadletDirs(), func(dir string) bool { return strings.HasPrefix(file, dir+"/") }) && systemdpath.Defines(file, unit)
+	return slices.ContainsFunc(unitfile.QuadletDirs(), func(dir string) bool { return strings.HasPrefix(file, dir+"/") }) && unitfile.Defines(file, unit)
 }
 
 // parts returns the fields to defer if the resource has them. lacking are the files that the image does not get.

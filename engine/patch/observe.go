@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"slices"
 
-	"gyrum.ai/engine/patch/updates"
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/util/canonical"
@@ -108,7 +107,7 @@ func (p *Patch) decide(ctx context.Context, id string) *drift.Decision {
 	if id != drift.RebootID || p.Rebooting() {
 		return nil
 	}
-	why, what := updates.RebootDue(), "reboot"
+	why, what := RebootDue(), "reboot"
 	if why == "" && !p.upgrading() {
 		return nil
 	} else if why == "" {

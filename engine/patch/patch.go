@@ -14,10 +14,8 @@ import (
 	"time"
 
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/patch/updates"
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/record/runstate"
 	"gyrum.ai/internal/record/state"
 	"gyrum.ai/internal/system/files"
 	"gyrum.ai/internal/system/fsys"
@@ -39,7 +37,7 @@ type Patch struct {
 	// Unhealthy waits for the health probes, and describes those that fail.
 	Unhealthy func() []string
 
-	before   baseline
+	before   preserved
 	declared []drift.Resource
 	changes  map[string]drift.Update // by resource id
 	services []string                // that the patch may restart
@@ -52,9 +50,9 @@ type Patch struct {
 	restarted map[string]bool // by resource id
 }
 
-// baseline is what a patch must preserve. It is stored until the patch has converged, so that the next one can tell the effects of an
+// preserved is the baseline: what a patch must preserve. It is stored until the patch has converged, so that the next one can tell the effects of an
 // interrupted upgrade from other drift.
-type baseline struct {
+type preserved struct {
 	// InSync has the digests of the declarations that were met, by resource id.
 	InSync    map[string]string `json:"in_sync"`
 	Running   []string          `json:"running"`
@@ -65,7 +63,7 @@ type baseline struct {
 
 // Unfinished reports whether a patch has begun its upgrade and not converged.
 func Unfinished(stateDir string) bool {
-	var b baseline
+	var b preserved
 	_, err := state.Patch.Read(files.Own(fsys.System("/")), stateDir, &b) // the next patch reports a damaged record
 	return err == nil && len(b.InSync)+len(b.Running) > 0
 }
@@ -88,7 +86,7 @@ func (p *Patch) End(after *drift.Report) error {
 		}
 	}
 	if pending { // these updates never began, so later drift is not their effect
-		return state.Patch.Write(files.WritableOwn(fsys.System("/")), p.StateDir, baseline{Automatic: p.before.Automatic})
+		return state.Patch.Write(files.WritableOwn(fsys.System("/")), p.StateDir, preserved{Automatic: p.before.Automatic})
 	}
 	return state.Patch.Remove(files.WritableOwn(fsys.System("/")), p.StateDir)
 }
@@ -266,7 +264,7 @@ func (p *Patch) Versions() []string {
 
 // Summary describes the patch at present. check is a report on the host's own target.
 func (p *Patch) Summary(ctx context.Context, check *drift.Report) (*drift.Patch, error) {
-	s := &drift.Patch{Versions: p.Versions(), HeldBack: p.HeldBack, Notes: slices.Clone(p.Notes), RebootDue: updates.RebootDue(), BootID: updates.BootID()}
+	s := &drift.Patch{Versions: p.Versions(), HeldBack: p.HeldBack, Notes: slices.Clone(p.Notes), RebootDue: RebootDue(), BootID: BootID()}
 	if p.Reboot && (s.RebootDue != "" || p.upgrading()) {
 		held, err := inhibitors(ctx)
 		if err != nil {
@@ -281,7 +279,7 @@ func (p *Patch) Summary(ctx context.Context, check *drift.Report) (*drift.Patch,
 			s.Drifted = append(s.Drifted, it.Resource.ID)
 		}
 		code := it.Reason.Code
-		down := runstate.IsDown(code)
+		down := drift.IsDown(code)
 		if code == "unhealthy" || code == "half-installed" || down && p.before.InSync[it.Resource.ID] != "" {
 			s.Failing = append(s.Failing, it.Resource.ID)
 		}

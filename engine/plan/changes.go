@@ -9,7 +9,7 @@ import (
 
 	"gyrum.ai/internal/backend/mount"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/format/systemdpath"
+	"gyrum.ai/internal/format/unitfile"
 	"gyrum.ai/internal/util/canonical"
 	"gyrum.ai/internal/util/subpath"
 )
@@ -20,7 +20,7 @@ type Changes struct {
 	byID   map[string]*Step
 	byPath map[string][]*Step
 	// byDefinition has the steps that write a part of a unit's definition, by the name that the part is for.
-	byDefinition map[systemdpath.Definition][]*Step
+	byDefinition map[unitfile.Definition][]*Step
 	// emptied has the steps that remove what is in a directory.
 	emptied []*Step
 	// trees has the directories whose contents may get another owner.
@@ -52,7 +52,7 @@ func ChangesOf(steps []*Step) *Changes {
 // Add enters a step, which must have a decision.
 func (c *Changes) Add(s *Step) {
 	if c.byID == nil {
-		c.byID, c.byPath, c.byDefinition, c.touched = map[string]*Step{}, map[string][]*Step{}, map[systemdpath.Definition][]*Step{}, map[string]bool{}
+		c.byID, c.byPath, c.byDefinition, c.touched = map[string]*Step{}, map[string][]*Step{}, map[unitfile.Definition][]*Step{}, map[string]bool{}
 		c.accounts = map[string]bool{}
 	}
 	f := s.footprint
@@ -95,7 +95,7 @@ func (c *Changes) Add(s *Step) {
 		if s.realPath != "" {
 			c.byPath[s.realPath] = append(c.byPath[s.realPath], s)
 		}
-		if d, ok := systemdpath.DefinitionAt(f.path); ok {
+		if d, ok := unitfile.DefinitionAt(f.path); ok {
 			c.byDefinition[d] = append(c.byDefinition[d], s)
 		}
 	}
@@ -152,7 +152,7 @@ func (c *Changes) inputsOf(s *Step) []input {
 	}
 	// A unit file or a drop-in that does not exist yet is in no list of inputs.
 	if s.footprint.unit != "" {
-		for _, d := range systemdpath.Definitions(s.footprint.unit) {
+		for _, d := range unitfile.Definitions(s.footprint.unit) {
 			for _, by := range c.byDefinition[d] {
 				add(by.footprint.path, by)
 			}

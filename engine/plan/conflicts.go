@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/format/authorizedkeys"
+	"gyrum.ai/internal/format/sshdconfig"
 	"gyrum.ai/internal/util/subpath"
 )
 
@@ -82,14 +82,14 @@ func (o *Options) otherNames(displacements []displacement) otherNames {
 
 // isKeyOfDeclaredContent reports whether a resource is an SSH key that the declared content of its file has too.
 func (o *Options) isKeyOfDeclaredContent(r *drift.Resource) bool {
-	key, file := authorizedkeys.Blob(r.Text("key")), cleanPath(o.PartOf(r))
+	key, file := sshdconfig.KeyBlob(r.Text("key")), cleanPath(o.PartOf(r))
 	return key != "" && slices.ContainsFunc(o.Target.Resources, func(other drift.Resource) bool {
 		if other.Content == nil || cleanPath(other.Text("path")) != file || other.Enables("once") {
 			return false
 		}
 		content, _ := other.Content.Open() // the file's own item reports the error
 		return slices.ContainsFunc(strings.Split(string(content), "\n"), func(line string) bool {
-			return !strings.HasPrefix(strings.TrimSpace(line), "#") && authorizedkeys.Blob(line) == key
+			return !strings.HasPrefix(strings.TrimSpace(line), "#") && sshdconfig.KeyBlob(line) == key
 		})
 	})
 }

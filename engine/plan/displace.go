@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/history/pathkind"
+	"gyrum.ai/internal/history"
 	"gyrum.ai/internal/util/subpath"
 )
 
@@ -35,7 +35,7 @@ func (o *Options) displacements() (found []displacement) {
 		}
 
 		_, name := r.Owned()
-		kind := pathkind.Needed(present, name)
+		kind := history.KindNeededAt(present, name)
 		if kind != "" {
 			found = append(found, displacement{removal: r.ID, path: f.path, kind: kind})
 		}

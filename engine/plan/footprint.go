@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/record/livekind"
 	"gyrum.ai/internal/util/canonical"
 )
 
@@ -89,13 +88,13 @@ func (f *footprint) add(t drift.Thing, text func(string) string, at *string) {
 		f.unit = name
 	case drift.User, drift.AccountGroup:
 		f.accounts = append(f.accounts, string(t.Kind)+":"+name)
-	case livekind.Kernel:
+	case drift.LiveKernel:
 		f.kernel = true
-	case livekind.Mount:
+	case drift.LiveMount:
 		f.mount = cleanPath(name)
-	case livekind.PackageInput:
+	case drift.LivePackageInput:
 		f.prepares = name
-	case livekind.Ruleset:
+	case drift.LiveRuleset:
 		f.ruleset = true
 	}
 }

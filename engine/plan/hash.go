@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/record/runstate"
 	"gyrum.ai/internal/util/canonical"
 	"gyrum.ai/internal/util/lazy"
 )
@@ -72,7 +71,7 @@ func (o *Options) hash(prior PriorState, types []string, items []drift.Item) (st
 // lastingReason returns the reason code that a plan binds. A service that crashes looks well at one
 // moment and fails at the next. If the plan changes its inputs, it is started in either case.
 func lastingReason(it drift.Item) string {
-	if len(it.ChangedInputs) > 0 && runstate.IsFailing(it.Reason.Code) {
+	if len(it.ChangedInputs) > 0 && drift.IsFailing(it.Reason.Code) {
 		return "input-changes"
 	}
 

@@ -7,7 +7,7 @@ import (
 
 	"gyrum.ai/engine/baseline"
 	"gyrum.ai/internal/backend/mount"
-	"gyrum.ai/internal/format/systemdpath"
+	"gyrum.ai/internal/format/unitfile"
 )
 
 // Failures are steps that did not bring about what they declare. They hold back the steps that could have needed it, and no
@@ -47,7 +47,7 @@ func (f *Failures) Add(s *Step, cause string) {
 	for _, account := range s.footprint.accounts {
 		first(f.byName, account)
 	}
-	if d, ok := systemdpath.DefinitionAt(s.footprint.path); ok {
+	if d, ok := unitfile.DefinitionAt(s.footprint.path); ok {
 		first(f.byName, definitionKey(d))
 	}
 	if s.footprint.wide && s.footprint.present { // a package that stays although it should go would not have brought anything
@@ -57,7 +57,7 @@ func (f *Failures) Add(s *Step, cause string) {
 	}
 }
 
-func definitionKey(d systemdpath.Definition) string {
+func definitionKey(d unitfile.Definition) string {
 	if d.DropIn {
 		return "drop-in " + d.Name
 	}
@@ -129,7 +129,7 @@ func (s *Step) needed() []string {
 	names = append(names, f.uses...)
 	names = append(names, f.belongsTo...)
 	if f.unit != "" {
-		for _, d := range systemdpath.Definitions(f.unit) {
+		for _, d := range unitfile.Definitions(f.unit) {
 			names = append(names, definitionKey(d))
 		}
 	}

@@ -6,7 +6,7 @@ import (
 
 	"gyrum.ai/internal/backend/mount"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/history/undorole"
+	"gyrum.ai/internal/history"
 	"gyrum.ai/internal/util/subpath"
 )
 
@@ -111,7 +111,7 @@ func (c *Changes) disturbMount(s *Step) bool {
 // and now name whatever the mounts had hidden.
 func (o *Options) withoutUnmounted(resources []drift.Resource) []drift.Resource {
 	for _, m := range o.Executed {
-		if !undorole.IsTemporary(m.Resource.Role) || !m.mountState().Unmounts() {
+		if !history.IsTemporaryRole(m.Resource.Role) || !m.mountState().Unmounts() {
 			continue
 		}
 		real := o.otherNames(nil).real

@@ -11,7 +11,6 @@ import (
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/effect/exposure"
-	"gyrum.ai/internal/record/problem"
 	"gyrum.ai/internal/system/fsys"
 )
 
@@ -103,7 +102,7 @@ type Options struct {
 	// resource. It may be nil.
 	IsOverruled func(*drift.Resource) bool
 	// Accepted turns some problems into notes.
-	Accepted problem.Accepted
+	Accepted drift.Accepted
 	// Guard gets the verbs of all actions by resource id, and returns those that must not be executed together, and why. It may be nil.
 	Guard func(ctx context.Context, actions map[string]drift.Verb) (ids []string, why string)
 	// LastLogins gets the removals of a plan, and returns the ids of those that an administrator

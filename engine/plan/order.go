@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/format/systemdpath"
+	"gyrum.ai/internal/format/unitfile"
 )
 
 // order returns the steps that have an item, in the order of execution. That is the order of the manifests, with these exceptions:
@@ -186,7 +186,7 @@ func unitsThatEnd(steps []*Step) endingUnits {
 		if s.footprint.unit == "" || !s.Acts() || s.Decision.Verb != drift.Stop && s.Decision.Verb != drift.Disable {
 			continue
 		}
-		for _, d := range systemdpath.Definitions(s.footprint.unit) {
+		for _, d := range unitfile.Definitions(s.footprint.unit) {
 			if !d.DropIn {
 				units[d.Name] = append(units[d.Name], s)
 			}
@@ -199,7 +199,7 @@ func unitsThatEnd(steps []*Step) endingUnits {
 // that enable a unit by the unit's file. Without the file it leaves them dangling, and they enable whatever comes next under that
 // name.
 func (u endingUnits) definedBy(s *Step) []*Step {
-	if d, ok := systemdpath.DefinitionAt(s.footprint.path); ok && !d.DropIn && s.Decision.Verb == drift.Remove {
+	if d, ok := unitfile.DefinitionAt(s.footprint.path); ok && !d.DropIn && s.Decision.Verb == drift.Remove {
 		return slices.Clone(u[d.Name])
 	}
 	return nil

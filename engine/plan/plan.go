@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/record/problem"
 )
 
 // Plan is what one look at a host found, and what an apply would do about it.
@@ -22,7 +21,7 @@ type Plan struct {
 	Checked []drift.Resource
 
 	host     string
-	accepted problem.Accepted
+	accepted drift.Accepted
 }
 
 // Acts reports whether an apply of the plan would change the host.

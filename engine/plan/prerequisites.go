@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/format/systemdpath"
+	"gyrum.ai/internal/format/unitfile"
 )
 
 // resolvePrerequisites looks, for everything that an action needs and the host lacks, for an earlier step that brings it. A step
@@ -82,13 +82,13 @@ func (p *providers) add(s *Step) {
 	if f.kind == drift.Directory || f.target != "" {
 		first(p.directories, f.path)
 		first(p.directories, s.realPath) // the plugins report what is missing by that name
-	} else if d, ok := systemdpath.DefinitionAt(f.path); ok && !d.DropIn {
+	} else if d, ok := unitfile.DefinitionAt(f.path); ok && !d.DropIn {
 		first(p.definitions, d.Name)
 	}
 	if f.mount != "" {
 		first(p.directories, f.mount)
 	}
-	if systemdpath.IsSource(f.path) {
+	if unitfile.IsSource(f.path) {
 		p.sources = append(p.sources, s)
 	}
 	// Several resources can share a file. Those that need it themselves do not create it.
@@ -131,14 +131,14 @@ func (p *providers) find(s *Step, need drift.Need) (provider *Step, note string)
 	case needService:
 		return p.certainOrWide(p.starterOf(need.Name), s, need)
 	case string(drift.Unit):
-		for _, d := range systemdpath.Definitions(need.Name) {
+		for _, d := range unitfile.Definitions(need.Name) {
 			if by := p.definitions[d.Name]; by != nil && !d.DropIn {
 				return by, ""
 			}
 		}
 		// Of several lines in /etc/fstab, the last one before the unit is the likeliest.
 		for _, by := range slices.Backward(p.sources) {
-			if systemdpath.Generates(by.footprint.path, need.Name) {
+			if unitfile.Generates(by.footprint.path, need.Name) {
 				return by, fmt.Sprintf("%s is not there yet; systemd must generate it from %s", needName(need), by.footprint.path)
 			}
 		}

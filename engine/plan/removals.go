@@ -5,8 +5,7 @@ import (
 
 	"gyrum.ai/engine/baseline"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/history/kinds"
-	"gyrum.ai/internal/record/runstate"
+	"gyrum.ai/internal/history"
 	"gyrum.ai/internal/system/livestate"
 )
 
@@ -42,10 +41,10 @@ func (o *Options) orderRemovals(ordered []*Step) []*Step {
 func (o *Options) successorsOf(old *Step, steps []*Step) []*Step {
 	var all, ofRole []*Step
 	for _, s := range steps {
-		hadFailed := s.Decision != nil && runstate.IsFailing(s.Decision.Reason.Code)
+		hadFailed := s.Decision != nil && drift.IsFailing(s.Decision.Reason.Code)
 		isOldFailure := hadFailed && len(s.changedInputs) == 0 &&
 			baseline.SameDocument(o.LastDeclared[s.Resource.ID], s.Resource.View)
-		if !runstate.IsToStart(s.footprint.state, s.Observation.Observed) || !s.isService() || isOldFailure {
+		if !drift.IsToStart(s.footprint.state, s.Observation.Observed) || !s.isService() || isOldFailure {
 			continue
 		}
 
@@ -132,8 +131,8 @@ func (o *Options) awaitSuccessors(s *Step, successors, steps []*Step) {
 	var hasChangedService, isOutdated bool
 	for _, other := range steps {
 		if other.Acts() && other.Resource.Pruned == "" {
-			kind := kinds.Of(&other.Resource)
-			isOutdated = isOutdated || kind == kinds.Download || kind == kinds.Checkout || old.HasInput(other.item(""))
+			kind := history.KindOf(&other.Resource)
+			isOutdated = isOutdated || kind == history.Download || kind == history.Checkout || old.HasInput(other.item(""))
 			hasChangedService = hasChangedService || slices.Contains(ofRunning, other.Resource.ID)
 		}
 		if !slices.Contains(successors, other) || !s.runs() {
@@ -165,4 +164,4 @@ func (s *Step) isService() bool { return s.IsUnit() || livestate.IsProject(&s.Re
 
 func (s *Step) prunesService() bool { return s.Resource.Pruned != "" && s.isService() && s.Acts() }
 
-func (s *Step) runs() bool { return runstate.Runs(s.Observation.Observed) }
+func (s *Step) runs() bool { return drift.IsRunning(s.Observation.Observed) }

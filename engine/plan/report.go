@@ -7,7 +7,6 @@ import (
 
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/record/origin"
 )
 
 // report returns the drift report of a plan.
@@ -60,7 +59,7 @@ func (p *Plan) Items(steps []*Step) []drift.Item {
 		p.classify(&it)
 		it.Pruned = s.Resource.Pruned
 		if it.Pruned != "" && s.Acts() {
-			it.Reason.Text, it.Origin = "pruned, because catalog.yaml has prune: true", origin.Dropped
+			it.Reason.Text, it.Origin = "pruned, because catalog.yaml has prune: true", drift.OriginDropped
 		}
 		for _, cut := range interrupted[it.Resource.ID] {
 			it.Note = JoinNotes(it.Note, fmt.Sprintf("run %s was interrupted during %s here, and its outcome is unknown", cut.RunID, cut.Verb))

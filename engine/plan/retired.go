@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/history/undorole"
+	"gyrum.ai/internal/history"
 )
 
 // settleRetired takes the errors from live state that cannot be observed because its server has been retired on purpose.
@@ -16,7 +16,7 @@ func (o *Options) settleRetired(steps []*Step) {
 			continue
 		}
 		// An undo or a cleanup changes live state first, and the run has the result of that action.
-		if undorole.IsTemporary(s.Resource.Role) && slices.ContainsFunc(o.Executed, (*Step).endsService) {
+		if history.IsTemporaryRole(s.Resource.Role) && slices.ContainsFunc(o.Executed, (*Step).endsService) {
 			s.Decision, s.blocked = nil, ""
 			continue
 		}

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/format/systemdpath"
+	"gyrum.ai/internal/format/unitfile"
 )
 
 // simulate plays the plan's actions, in their order, on a model of what was observed. It notes where the end would not be what is
@@ -127,7 +127,7 @@ func (m *model) firstWithin(folder string) *Step {
 func (m *model) findRemovedDefinitions(steps []*Step) {
 	m.removed = map[string][]*Step{}
 	for _, s := range steps {
-		d, ok := systemdpath.DefinitionAt(s.footprint.path)
+		d, ok := unitfile.DefinitionAt(s.footprint.path)
 		if ok && !d.DropIn && !s.footprint.present && s.footprint.kind != drift.Directory {
 			m.removed[d.Name] = append(m.removed[d.Name], s)
 		}
@@ -152,7 +152,7 @@ func (m *model) compare(s *Step) {
 	case f.state == "stopped":
 		m.findTriggers(s)
 	case f.state == "started":
-		for _, d := range systemdpath.Definitions(f.unit) {
+		for _, d := range unitfile.Definitions(f.unit) {
 			for _, owner := range m.removed[d.Name] {
 				if !d.DropIn && (len(f.uses) == 0 || slices.Contains(f.uses, owner.footprint.path)) {
 					owner.warnNotConverging(fmt.Sprintf("it takes the definition of %s away, which is declared started", f.unit))

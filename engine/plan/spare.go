@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/history/undorole"
+	"gyrum.ai/internal/history"
 	"gyrum.ai/internal/util/canonical"
 )
 
@@ -13,7 +13,7 @@ const ReasonDirectoryKept = "directory-kept"
 
 // isGenerated reports whether gyrum has declared a resource itself, for a removal, an undo or a
 // cleanup.
-func isGenerated(r *drift.Resource) bool { return r.Pruned != "" || undorole.IsTemporary(r.Role) }
+func isGenerated(r *drift.Resource) bool { return r.Pruned != "" || history.IsTemporaryRole(r.Role) }
 
 // spareData returns the decision for a step whose resource gyrum may have generated. A directory
 // with other people's files then stays, and no advice has force, which the user could neither set

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/record/problem"
 )
 
 // warningLead begins a warning in the note of a plugin's decision. The warning ends where the next one begins.
@@ -22,10 +21,10 @@ func (o *Options) addWarnings(steps []*Step) {
 			s.remark(o.Remark(s))
 		}
 
-		isOverridden := s.Decision != nil && s.Decision.Reason.Code == problem.Overridden
+		isOverridden := s.Decision != nil && s.Decision.Reason.Code == drift.Overridden
 		if isOverridden && o.IsOverruled != nil && o.IsOverruled(&s.Resource) {
 			intended := *s.Decision
-			intended.Reason.Code = problem.Overruled
+			intended.Reason.Code = drift.Overruled
 			s.Decision = &intended
 		}
 

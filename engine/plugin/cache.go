@@ -15,7 +15,6 @@ import (
 	"github.com/tetratelabs/wazero"
 	"github.com/tetratelabs/wazero/experimental"
 
-	"gyrum.ai/internal/system/cachedir"
 	"gyrum.ai/internal/system/own"
 )
 
@@ -126,7 +125,7 @@ func (k *cache) load(entry *cached, c wazero.RuntimeConfig) *native {
 		k.log(fmt.Sprintf("recompiling: the entry in %s is unusable: %v", entry.dir, err))
 		return nil
 	}
-	cachedir.Touch(entry.dir)
+	own.TouchCached(entry.dir)
 	return n
 }
 
@@ -204,7 +203,7 @@ func (k *cache) compileAnew(ctx context.Context, dir string, raw, outline []byte
 		err = seal(part)
 	}
 	if err == nil {
-		cachedir.Prune(filepath.Dir(dir), unused)
+		own.PruneCache(filepath.Dir(dir), unused)
 		_ = os.RemoveAll(dir)
 		if err = os.Rename(part, dir); errors.Is(err, fs.ErrExist) {
 			err = nil // another process was faster

@@ -11,7 +11,6 @@ import (
 	"strings"
 	"sync"
 
-	"gyrum.ai/internal/system/cachedir"
 	"gyrum.ai/internal/system/own"
 )
 
@@ -94,7 +93,7 @@ func (s *traceStore) load(box *sandbox, key traceKey) []*trace {
 		_ = os.Remove(path)
 		return nil
 	}
-	cachedir.Touch(path)
+	own.TouchCached(path)
 	return traces
 }
 

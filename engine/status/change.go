@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/record/origin"
 )
 
 // Change is a resource that a check found in another state than an earlier one.
@@ -62,9 +61,9 @@ func differencesOf(items []drift.Item) []Difference {
 // causeOfOrigin returns the cause that the origin of an item proves, or "" if it proves none.
 func causeOfOrigin(o string) Cause {
 	switch o {
-	case origin.Host:
+	case drift.OriginHost:
 		return Host
-	case origin.Catalog, origin.Both:
+	case drift.OriginCatalog, drift.OriginBoth:
 		return Catalog
 	}
 	return ""

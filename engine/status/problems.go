@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/record/problem"
 )
 
 // WithProblemsInCode returns the status as people see it, in which a problem gives the last check
@@ -25,7 +24,7 @@ func (s *Status) WithProblemsInCode() *Status {
 
 // Problems returns the warnings that state a fact, and the dropped access that still works. Their
 // texts have no line of a file. command words a command of gyrum for the host. s may be nil.
-func (s *Status) Problems(command func(name string) string) (all []problem.Problem) {
+func (s *Status) Problems(command func(name string) string) (all []drift.Problem) {
 	if s == nil {
 		return nil
 	}
@@ -33,14 +32,14 @@ func (s *Status) Problems(command func(name string) string) (all []problem.Probl
 	for _, d := range s.Differences {
 		for _, warning := range append([]drift.Reason{d.Reason}, d.Warnings...) {
 			if warning.Problem {
-				all = append(all, problem.Of(warning.Code, d.Resource.ID, warning.Text))
+				all = append(all, drift.ProblemOf(warning.Code, d.Resource.ID, warning.Text))
 			}
 		}
 	}
 
 	for _, access := range s.DroppedAccess {
 		if access.IsProblem() {
-			all = append(all, problem.Of(problem.DroppedAccess, access.ID, access.Warning(access.Name(), "", command)))
+			all = append(all, drift.ProblemOf(drift.DroppedAccess, access.ID, access.Warning(access.Name(), "", command)))
 		}
 	}
 	return slices.Compact(all) // the lines of one file have the same text

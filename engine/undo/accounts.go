@@ -5,8 +5,7 @@ import (
 
 	"gyrum.ai/engine/baseline"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/history/kinds"
-	"gyrum.ai/internal/record/livekind"
+	"gyrum.ai/internal/history"
 )
 
 // endedOn is the day on which a dropped account expires. Unlike a locked password, an expiry also refuses SSH keys.
@@ -20,10 +19,10 @@ type loginSwitch struct {
 
 // switchOf returns the switch of an account. Its field is empty for any other resource.
 func switchOf(r *drift.Resource) loginSwitch {
-	if kinds.Of(r) == kinds.Other {
+	if history.KindOf(r) == history.OtherKind {
 		return loginSwitch{}
 	}
-	isRole := slices.ContainsFunc(r.Traits().Makes, func(m drift.Thing) bool { return m.Kind == livekind.DatabaseRole })
+	isRole := slices.ContainsFunc(r.Traits().Makes, func(m drift.Thing) bool { return m.Kind == drift.LiveDatabaseRole })
 	switch access := baseline.AccessOf(r); {
 	case access == baseline.Account:
 		return loginSwitch{field: "expires", off: endedOn, on: "never"}

@@ -7,11 +7,10 @@ import (
 
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/effect/gates"
-	"gyrum.ai/internal/format/authorizedkeys"
 	"gyrum.ai/internal/format/passwd"
 	"gyrum.ai/internal/format/sshdconfig"
 	"gyrum.ai/internal/format/sudoers"
-	"gyrum.ai/internal/history/kinds"
+	"gyrum.ai/internal/history"
 	"gyrum.ai/internal/util/lazy"
 )
 
@@ -35,10 +34,10 @@ type fileLine struct{ file, text string }
 
 // add counts a resource as gone.
 func (l losses) add(r *drift.Resource) {
-	switch kinds.Of(r) {
-	case kinds.Account:
+	switch history.KindOf(r) {
+	case history.Account:
 		l.ofUser[r.Text("name")] = append(l.ofUser[r.Text("name")], r)
-	case kinds.Membership, kinds.SSHKey:
+	case history.Membership, history.SSHKey:
 		l.ofUser[r.Text("user")] = append(l.ofUser[r.Text("user")], r)
 	}
 	if kind, name := r.Owned(); kind == drift.File {
@@ -58,7 +57,7 @@ func (l *logins) lastWayIn(things []*thing, declared []drift.Resource, countsNew
 		switch r := &declared[i]; {
 		case r.Text("state") == "absent":
 			after.add(r)
-		case countsNewKeys && kinds.Of(r) == kinds.SSHKey:
+		case countsNewKeys && history.KindOf(r) == history.SSHKey:
 			after.arriving = append(after.arriving, r)
 		}
 	}
@@ -125,13 +124,13 @@ func (l losses) isAdministrator(u passwd.User, rules []sudoers.Entry) bool {
 }
 
 func (l losses) losesAccount(u passwd.User) bool {
-	return slices.ContainsFunc(l.ofUser[u.Name], func(r *drift.Resource) bool { return kinds.Of(r) == kinds.Account })
+	return slices.ContainsFunc(l.ofUser[u.Name], func(r *drift.Resource) bool { return history.KindOf(r) == history.Account })
 }
 
 func (l losses) losesKey(u passwd.User, k storedKey) bool {
-	blob := authorizedkeys.Blob(k.text)
+	blob := sshdconfig.KeyBlob(k.text)
 	isRemoved := slices.ContainsFunc(l.ofUser[u.Name], func(r *drift.Resource) bool {
-		return kinds.Of(r) == kinds.SSHKey && authorizedkeys.Blob(r.Text("key")) == blob
+		return history.KindOf(r) == history.SSHKey && sshdconfig.KeyBlob(r.Text("key")) == blob
 	})
 	return isRemoved || l.blobs[blob] || l.losesLine(k.file, k.text)
 }
@@ -140,7 +139,7 @@ func (l losses) losesKey(u passwd.User, k storedKey) bool {
 func (l losses) remainingGroups(u passwd.User) []string {
 	return slices.DeleteFunc(l.groupsOf(u), func(group string) bool {
 		return slices.ContainsFunc(l.ofUser[u.Name], func(r *drift.Resource) bool {
-			return kinds.Of(r) == kinds.Membership && r.Text("group") == group
+			return history.KindOf(r) == history.Membership && r.Text("group") == group
 		})
 	})
 }
@@ -216,12 +215,12 @@ func (l losses) mayNeed(administrators []passwd.User, r *drift.Resource) bool {
 	concerns := func(name string) bool {
 		return len(administrators) == 0 || slices.ContainsFunc(administrators, func(u passwd.User) bool { return u.Name == name })
 	}
-	switch kinds.Of(r) {
-	case kinds.Account:
+	switch history.KindOf(r) {
+	case history.Account:
 		return concerns(r.Text("name"))
-	case kinds.Membership:
+	case history.Membership:
 		return concerns(r.Text("user"))
-	case kinds.SSHKey:
+	case history.SSHKey:
 		u, isLocal := l.user(r.Text("user"))
 		return concerns(r.Text("user")) && !(isLocal && l.hasKey(u))
 	}

@@ -6,7 +6,6 @@ import (
 
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/record/runstate"
 )
 
 // IsReturn reports whether a run has only put back what a failed apply had pruned. It counts as a part of that apply.
@@ -76,7 +75,7 @@ func (a Applied) dependentsOf(things []*thing, log *journal.Log, types []drift.T
 		unit := a.facts().thingOf(it, types, false)
 		isMeantToRun := unit.Kind == drift.Unit && unit.resource().Text("state") == "started"
 		isPulledIn := func(t *thing) bool { return t.wasActive() && slices.Contains(a.StartedBy(unit.Name), t.Name) }
-		if isMeantToRun && runstate.Runs(log.Before(it.Resource.ID)) && slices.ContainsFunc(things, isPulledIn) {
+		if isMeantToRun && drift.IsRunning(log.Before(it.Resource.ID)) && slices.ContainsFunc(things, isPulledIn) {
 			names = append(names, unit.Name)
 		}
 	}

@@ -8,7 +8,6 @@ import (
 
 	"gyrum.ai/engine/host/account"
 	"gyrum.ai/internal/effect/access"
-	"gyrum.ai/internal/format/authorizedkeys"
 	"gyrum.ai/internal/format/passwd"
 	"gyrum.ai/internal/format/sshdconfig"
 	"gyrum.ai/internal/format/sudoers"
@@ -209,7 +208,7 @@ func (d doors) mayHaveKeyIn(u passwd.User, file string, revoked []string) bool {
 	text, err := d.on.read(file)
 	return err != nil || slices.ContainsFunc(strings.Split(string(text), "\n"), func(line string) bool {
 		line = strings.TrimSpace(line)
-		isRevoked := slices.Contains(revoked, authorizedkeys.Blob(line))
+		isRevoked := slices.Contains(revoked, sshdconfig.KeyBlob(line))
 		return mayOpenShell(line) && !isRevoked && !d.losesKey(u, storedKey{d.on.realPath(file), line})
 	})
 }

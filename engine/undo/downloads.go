@@ -4,12 +4,12 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/internal/history/kinds"
+	"gyrum.ai/internal/history"
 )
 
-func (t *thing) isDownload() bool { return t.kind() == kinds.Download }
+func (t *thing) isDownload() bool { return t.kind() == history.Download }
 
-func (t *thing) isCheckout() bool { return t.kind() == kinds.Checkout }
+func (t *thing) isCheckout() bool { return t.kind() == history.Checkout }
 
 // sharedPaths returns the resources that declared the mode or owners of tracked paths in a checkout, and that the run did not change.
 // Without them, the checkout would give these paths its own.

@@ -16,18 +16,18 @@ import (
 
 // This file tells the manual edits that an undo discards from the changes of later runs.
 
-// history is what a run and the later ones have done to one path or package, oldest first.
-type history []*thing
+// timeline is what a run and the later ones have done to one path or package, oldest first.
+type timeline []*thing
 
 // edited returns Result.Edited for the things that the undo of a run takes back.
 func (a Applied) edited(f *facts, log *journal.Log, things []*thing, unchanged Unchanged) (names []string) {
-	later := sync.OnceValue(func() map[string]history { return a.historiesAfter(f, log.RunID) })
+	later := sync.OnceValue(func() map[string]timeline { return a.historiesAfter(f, log.RunID) })
 	for _, t := range things {
 		isReplaced := t.isFormer || t.changesKind
-		if isReplaced || !(history{t}).isEdited(unchanged) {
+		if isReplaced || !(timeline{t}).isEdited(unchanged) {
 			continue
 		}
-		if append(history{t}, later()[t.place()]...).isEdited(unchanged) {
+		if append(timeline{t}, later()[t.place()]...).isEdited(unchanged) {
 			names = append(names, strings.TrimPrefix(t.String(), "file "))
 		}
 	}
@@ -35,8 +35,8 @@ func (a Applied) edited(f *facts, log *journal.Log, things []*thing, unchanged U
 }
 
 // historiesAfter returns what the runs after one have changed, by thing.place.
-func (a Applied) historiesAfter(f *facts, run string) map[string]history {
-	histories := map[string]history{}
+func (a Applied) historiesAfter(f *facts, run string) map[string]timeline {
+	histories := map[string]timeline{}
 	ids, _ := journal.Applies(f.system, a.StateDir) // a run that cannot be read explains no change
 	for _, id := range ids {
 		if id <= run {
@@ -57,7 +57,7 @@ func (a Applied) historiesAfter(f *facts, run string) map[string]history {
 
 // isEdited reports whether the host has a state that is neither the one before the history, nor one
 // that its runs have made.
-func (h history) isEdited(unchanged Unchanged) bool {
+func (h timeline) isEdited(unchanged Unchanged) bool {
 	first, last := h[0], h[len(h)-1]
 	switch {
 	case first.Kind == drift.Package: // an update is no reason to keep one that the run has installed
@@ -68,7 +68,7 @@ func (h history) isEdited(unchanged Unchanged) bool {
 	return h.hasOtherContent(unchanged) || h.hasOtherAttributes()
 }
 
-func (h history) hasOtherContent(unchanged Unchanged) bool {
+func (h timeline) hasOtherContent(unchanged Unchanged) bool {
 	first, last := h[0], h[len(h)-1]
 	if first.Kind != drift.File || !first.content || first.isAsBefore(unchanged) {
 		return false
@@ -88,7 +88,7 @@ func (h history) hasOtherContent(unchanged Unchanged) bool {
 
 // ownContents returns the digests of the contents that have no manual edit. A run that changes only
 // a part of an edited file keeps the edit, and an undo may bring one back.
-func (h history) ownContents() []string {
+func (h timeline) ownContents() []string {
 	own := []string{h[0].after}
 	for _, t := range h[1:] {
 		isWhole := t.traits != nil && t.Kind.IsPath() && !t.traits.Shared && !t.byUndo && !t.failed && !t.takenBack
@@ -102,7 +102,7 @@ func (h history) ownContents() []string {
 
 // hasOtherAttributes reports whether a path has a mode or an owner, or a link a target, that it had
 // not before, and that no run has declared.
-func (h history) hasOtherAttributes() bool {
+func (h timeline) hasOtherAttributes() bool {
 	first, was := h[0], h[0].Effects[0].Was
 	now, err := first.on.tree().StatUnchecked(first.Name)
 	if err != nil || slices.ContainsFunc(h, (*thing).hidesAttributes) {

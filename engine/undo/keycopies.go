@@ -8,14 +8,14 @@ import (
 
 	"gyrum.ai/engine/baseline"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/format/authorizedkeys"
 	"gyrum.ai/internal/format/passwd"
+	"gyrum.ai/internal/format/sshdconfig"
 	"gyrum.ai/internal/record/leftover"
 	"gyrum.ai/internal/util/lazy"
 )
 
 // revokedKeys returns the declarations of the SSH keys that the catalog has dropped, has deleted
-// from a file or declares absent, and gives to nobody, by authorizedkeys.Blob. dropped is keyed by
+// from a file or declares absent, and gives to nobody, by sshdconfig.KeyBlob. dropped is keyed by
 // baseline.KeyOf.
 func revokedKeys(
 	dropped map[string]json.RawMessage, wereInFiles baseline.FileKeys, resources []drift.Resource,
@@ -105,7 +105,7 @@ func (l *logins) copiesOf(
 
 		for line := range strings.Lines(string(text)) {
 			line = strings.TrimSpace(line)
-			blob := authorizedkeys.Blob(line)
+			blob := sshdconfig.KeyBlob(line)
 			earlier, isRevoked := revoked[blob]
 			if !isRevoked || !isKeyLine(line) || forcedCommand().MatchString(line) {
 				continue
@@ -136,7 +136,7 @@ func (l *logins) placesOf(found []Remains) map[string]bool {
 	for i := range found {
 		r := &found[i].Earlier
 		for _, line := range found[i].Lines {
-			places[l.on.realPath(r.Text("path"))+"#"+authorizedkeys.Blob(line)] = true
+			places[l.on.realPath(r.Text("path"))+"#"+sshdconfig.KeyBlob(line)] = true
 		}
 		if baseline.AccessOf(r) != baseline.SSHKey {
 			continue
@@ -145,7 +145,7 @@ func (l *logins) placesOf(found []Remains) map[string]bool {
 		if u, exists := l.user(r.Text("user")); exists {
 			files, _ := l.keyFiles(u) // the default files remain
 			for _, file := range files {
-				places[file+"#"+authorizedkeys.Blob(r.Text("key"))] = true
+				places[file+"#"+sshdconfig.KeyBlob(r.Text("key"))] = true
 			}
 		}
 	}

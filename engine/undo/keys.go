@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/internal/history/kinds"
+	"gyrum.ai/internal/history"
 )
 
 // isThere reports whether a part of something else can still be there. The files of users are asked about their keys, because an undo brings
@@ -18,7 +18,7 @@ func (t *thing) isThere() bool {
 	return t.resource().Text("state") != "" // a command has no state
 }
 
-func (t *thing) isKey() bool { return t.kind() == kinds.SSHKey }
+func (t *thing) isKey() bool { return t.kind() == history.SSHKey }
 
 // keyFile returns the file with an SSH key, and "" if the thing is none.
 func (t *thing) keyFile() string {

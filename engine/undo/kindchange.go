@@ -6,7 +6,7 @@ import (
 
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/history/pathkind"
+	"gyrum.ai/internal/history"
 	"gyrum.ai/internal/system/fsys"
 	"gyrum.ai/internal/util/subpath"
 )
@@ -16,7 +16,7 @@ import (
 // needsOtherKind reports whether some resources need another kind of object at a path than it has.
 func (f *facts) needsOtherKind(resources []drift.Resource, name string) bool {
 	is, err := f.tree().Stat(name)
-	needed := pathkind.Needed(resources, name)
+	needed := history.KindNeededAt(resources, name)
 	return err == nil && is.Exists && needed != "" && needed != is.Kind
 }
 

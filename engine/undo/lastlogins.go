@@ -5,8 +5,8 @@ import (
 
 	"gyrum.ai/engine/baseline"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/format/authorizedkeys"
 	"gyrum.ai/internal/format/passwd"
+	"gyrum.ai/internal/format/sshdconfig"
 	"gyrum.ai/internal/record/leftover"
 )
 
@@ -62,7 +62,7 @@ func (l *logins) withoutRemains(remains []Remains) losses {
 		r := &remains[i]
 		switch {
 		case r.Copy != nil:
-			after.blobs[authorizedkeys.Blob(r.Copy.Line)] = true
+			after.blobs[sshdconfig.KeyBlob(r.Copy.Line)] = true
 		case baseline.AccessOf(&r.Earlier) == baseline.LoginLines: // its other lines may be declared
 			for _, line := range r.Lines {
 				after.lines[fileLine{l.on.realPath(r.Earlier.Text("path")), line}] = true

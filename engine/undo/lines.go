@@ -12,8 +12,8 @@ import (
 	"gyrum.ai/engine/baseline"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/format/authorizedkeys"
 	"gyrum.ai/internal/format/lines"
+	"gyrum.ai/internal/format/sshdconfig"
 	"gyrum.ai/internal/util/canonical"
 )
 
@@ -52,7 +52,7 @@ func (c *Cleanup) droppedLines(logs []*journal.Log, types []drift.Type, declared
 		}
 		isEdited := slices.ContainsFunc(c.resources, func(r drift.Resource) bool { return r.ID == t.id && c.on.abandons(&r, res) })
 		isTakenOver := declared("", "the content of "+c.on.realPath(file)) || declared("", "the line "+line+" in "+c.on.realPath(file))
-		isDeclaredKey := authorizedkeys.Blob(line) != "" && hasDeclaredKey(c.on.logins().ownersOfKeys(file), line, declared)
+		isDeclaredKey := sshdconfig.KeyBlob(line) != "" && hasDeclaredKey(c.on.logins().ownersOfKeys(file), line, declared)
 		if declared("", t.id) && !isEdited || isTakenOver || isDeclaredKey {
 			continue
 		}

@@ -7,7 +7,6 @@ import (
 
 	"gyrum.ai/engine/baseline"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/format/authorizedkeys"
 	"gyrum.ai/internal/format/passwd"
 	"gyrum.ai/internal/format/sshdconfig"
 	"gyrum.ai/internal/util/subpath"
@@ -138,7 +137,7 @@ func (l *logins) isRevocationList(file string) bool {
 func blobsIn(text string) (blobs []string) {
 	for line := range strings.Lines(text) {
 		if isKeyLine(line) {
-			blobs = append(blobs, authorizedkeys.Blob(line))
+			blobs = append(blobs, sshdconfig.KeyBlob(line))
 		}
 	}
 	return blobs

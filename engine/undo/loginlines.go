@@ -9,7 +9,7 @@ import (
 
 	"gyrum.ai/engine/baseline"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/format/authorizedkeys"
+	"gyrum.ai/internal/format/sshdconfig"
 	"gyrum.ai/internal/format/sudoers"
 )
 
@@ -55,7 +55,7 @@ func (l *logins) undeclaredLines(
 // such a key back, it is the host's own, and nobody has deleted it.
 func withoutOwnKeys(lines []string, declared baseline.FileKeys) []string {
 	return slices.DeleteFunc(lines, func(line string) bool {
-		_, wasDeclared := declared[authorizedkeys.Blob(line)]
+		_, wasDeclared := declared[sshdconfig.KeyBlob(line)]
 		return isKeyLine(line) && !wasDeclared
 	})
 }
@@ -89,7 +89,7 @@ func (l *logins) ownersOfKeys(file string) []string { return l.keyOwners()[l.on.
 
 // hasDeclaredKey reports whether a resource declares the SSH key in a line for one of some users.
 func hasDeclaredKey(users []string, line string, declared func(drift.ThingKind, string) bool) bool {
-	return slices.ContainsFunc(users, func(name string) bool { return declared("", name+"#"+authorizedkeys.Blob(line)) })
+	return slices.ContainsFunc(users, func(name string) bool { return declared("", name+"#"+sshdconfig.KeyBlob(line)) })
 }
 
 // hasLine reports whether a line without its indentation is that of a resource, or in its block.

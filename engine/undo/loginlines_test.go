@@ -9,7 +9,7 @@ import (
 
 	"gyrum.ai/engine/baseline"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/format/authorizedkeys"
+	"gyrum.ai/internal/format/sshdconfig"
 )
 
 func TestDroppedFilesAndLinesThatStillAdmitSomebody(t *testing.T) {
@@ -41,7 +41,7 @@ func TestDroppedFilesAndLinesThatStillAdmitSomebody(t *testing.T) {
 		declared  string
 		want      []string
 	}{
-		"a key that nothing declares":  {old: whole(keys), declared: "eve#" + authorizedkeys.Blob(keyLine("ann")), want: []string{keyLine("bob")}},
+		"a key that nothing declares":  {old: whole(keys), declared: "eve#" + sshdconfig.KeyBlob(keyLine("ann")), want: []string{keyLine("bob")}},
 		"keys that sshd does not read": {old: whole("/etc/skel/.ssh/authorized_keys")},
 		"sudo rules":                   {old: whole(team), want: []string{eve, fay}},
 		"a rule that became a line":    {old: whole(team), resources: []drift.Resource{line(eve)}, want: []string{fay}},

@@ -9,7 +9,6 @@ import (
 	"sync"
 	"time"
 
-	"gyrum.ai/internal/format/authorizedkeys"
 	"gyrum.ai/internal/format/passwd"
 	"gyrum.ai/internal/format/sshdconfig"
 	"gyrum.ai/internal/format/sudoers"
@@ -164,7 +163,7 @@ func (l *logins) keysOf(u passwd.User) (keys []storedKey, err error) {
 }
 
 func isKeyLine(line string) bool {
-	return authorizedkeys.WithoutOptions(line) != ""
+	return sshdconfig.KeyWithoutOptions(line) != ""
 }
 
 // works reports whether somebody can log in as a user, or that is unknown.

@@ -7,12 +7,11 @@ import (
 	"strings"
 
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/record/livekind"
 	"gyrum.ai/internal/util/canonical"
 	"gyrum.ai/internal/util/subpath"
 )
 
-func (t *thing) mountPoint() string { return t.made(livekind.Mount) }
+func (t *thing) mountPoint() string { return t.made(drift.LiveMount) }
 
 // onUnmounted returns why a path cannot be restored: the undo unmounts its file system, so it would be written beneath the mount point.
 func (t *thing) onUnmounted(things []*thing) error {

@@ -15,7 +15,6 @@ import (
 	"gyrum.ai/internal/system/files"
 	"gyrum.ai/internal/system/fsys"
 	"gyrum.ai/internal/system/initroot"
-	"gyrum.ai/internal/system/reserved"
 	"gyrum.ai/internal/util/tool"
 )
 
@@ -27,7 +26,7 @@ type Pending struct {
 	Login string `json:"login,omitempty"`
 }
 
-const unitName = reserved.UndoUnit
+const unitName = files.UndoUnit
 
 // unitDir is a folder that systemd reads after a reboot too.
 var unitDir = "/etc/systemd/system"

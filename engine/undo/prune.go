@@ -13,7 +13,7 @@ import (
 	"gyrum.ai/engine/host"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/effect/gates"
-	"gyrum.ai/internal/history/kinds"
+	"gyrum.ai/internal/history"
 	"gyrum.ai/internal/util/canonical"
 	"gyrum.ai/internal/util/lazy"
 	"gyrum.ai/internal/util/subpath"
@@ -162,12 +162,12 @@ func (t *thing) isPrunable() bool {
 		return true
 	case access == baseline.Account || access == baseline.DatabaseAccount:
 		return switchOf(r).field != ""
-	case t.kind() == kinds.FirewallRule:
+	case t.kind() == history.FirewallRule:
 		return r.Text("policy") == ""
-	case t.kind() == kinds.Ruleset:
+	case t.kind() == history.Ruleset:
 		return !dropPolicy().MatchString(r.Text("rules"))
 	}
-	return access != baseline.NoAccess || r.Traits().Shared || t.kind() == kinds.KernelSetting
+	return access != baseline.NoAccess || r.Traits().Shared || t.kind() == history.KernelSetting
 }
 
 // removalsOf returns the resources that take the things back. Units stop first, and a directory follows its contents.

@@ -10,10 +10,9 @@ import (
 	"strings"
 
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/format/systemdpath"
-	"gyrum.ai/internal/history/kinds"
-	"gyrum.ai/internal/manifest/implied"
-	"gyrum.ai/internal/record/livekind"
+	"gyrum.ai/internal/format/unitfile"
+	"gyrum.ai/internal/history"
+	"gyrum.ai/internal/manifest/declares"
 	"gyrum.ai/internal/system/fsys"
 	"gyrum.ai/internal/system/pkgdb"
 )
@@ -113,7 +112,7 @@ func turn(t *thing) int {
 	return slices.Index(order, t.Kind)
 }
 
-func (t *thing) isProject() bool { return t.traits != nil && t.makes(livekind.ComposeProject) }
+func (t *thing) isProject() bool { return t.traits != nil && t.makes(drift.LiveComposeProject) }
 
 // judgePart returns why a redeclared resource stays, and the list for it. The list is nil if it can go.
 func (c *Cleanup) judgePart(t *thing, things []*thing, declared func(drift.ThingKind, string) bool) (*[]string, string) {
@@ -160,7 +159,7 @@ func (c *Cleanup) judgePart(t *thing, things []*thing, declared func(drift.Thing
 		if successor != "" && !c.inApply { // an apply adds the new key first
 			return &c.InUse, successor + " may be its replacement, and is still missing; apply first"
 		}
-	} else if t.kind() == kinds.Membership && c.on.logins().isPrimaryGroup(part.User, part.Group) {
+	} else if t.kind() == history.Membership && c.on.logins().isPrimaryGroup(part.User, part.Group) {
 		return &c.InUse, "it is the user's primary group now"
 	}
 	return nil, ""
@@ -217,7 +216,7 @@ func (f *facts) remainingEntry(dir string, gone map[string]bool) string {
 	return ""
 }
 
-func (t *thing) isHome() bool { return implied.KindOf(t.resource()) == implied.Home }
+func (t *thing) isHome() bool { return declares.ImpliedKind(t.resource()) == declares.ImpliedHome }
 
 // hasDeclaredAccess reports whether a path still is of the kind that gyrum made, with the owner, the group and the mode that were
 // declared last. A link leads where it led.
@@ -252,7 +251,7 @@ func (c *Cleanup) judgePackage(t *thing, gone map[string]bool, known *packaged, 
 		return &c.InUse, "it refuses its removal while root has no password"
 	}
 	for _, r := range slices.Concat(c.inUse, c.resources) {
-		if kinds.Needs(&r, pkgdb.BaseName(t.Name)) {
+		if history.NeedsPackage(&r, pkgdb.BaseName(t.Name)) {
 			return &c.InUse, r.ID + " still needs it"
 		}
 	}
@@ -272,14 +271,14 @@ func (c *Cleanup) judgePackage(t *thing, gone map[string]bool, known *packaged, 
 func unitFiles(name string, things []*thing) []string {
 	var files []string
 	for _, t := range things {
-		if t.Kind != drift.File || !systemdpath.Quadlet(t.Name) {
+		if t.Kind != drift.File || !unitfile.Quadlet(t.Name) {
 			continue
 		}
-		if d, _ := systemdpath.DefinitionAt(t.Name); !d.DropIn && systemdpath.Defines(t.Name, name) {
+		if d, _ := unitfile.DefinitionAt(t.Name); !d.DropIn && unitfile.Defines(t.Name, name) {
 			files = append(files, t.Name)
 		}
 	}
-	for _, d := range systemdpath.Definitions(name) {
+	for _, d := range unitfile.Definitions(name) {
 		if !d.DropIn {
 			files = append(files, "/etc/systemd/system/"+d.Name, "/lib/systemd/system/"+d.Name, "/usr/lib/systemd/system/"+d.Name)
 		}

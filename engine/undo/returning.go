@@ -12,9 +12,8 @@ import (
 	"gyrum.ai/engine/baseline"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/format/authorizedkeys"
-	"gyrum.ai/internal/history/kinds"
-	"gyrum.ai/internal/history/undorole"
+	"gyrum.ai/internal/format/sshdconfig"
+	"gyrum.ai/internal/history"
 	"gyrum.ai/internal/system/livestate"
 )
 
@@ -86,7 +85,7 @@ func (result *Result) nameAddedKeys(stateDir string, keyFiles map[string]bool) {
 func keysOnlyIn(text, other string) string {
 	var keys []string
 	for _, line := range entriesOf(text) {
-		if blob := authorizedkeys.Blob(line); blob != "" && !strings.Contains(other, blob) {
+		if blob := sshdconfig.KeyBlob(line); blob != "" && !strings.Contains(other, blob) {
 			_, comment, _ := strings.Cut(line, blob)
 			keys = append(keys, cmp.Or(strings.TrimSpace(comment), "..."+blob[max(0, len(blob)-8):]))
 		}
@@ -115,7 +114,7 @@ func (a Applied) replacedSecrets(f *facts, log *journal.Log, records map[string]
 		case file == "":
 		case record.after != nil:
 			isReplaced = record.before.Secrets != nil && !record.before.Secrets.Same(record.after.Secrets)
-		case it.Pruned != "" || undorole.IsTemporary(it.Role):
+		case it.Pruned != "" || history.IsTemporaryRole(it.Role):
 			isReplaced = a.StateDir != "" && hadSecrets()[cmp.Or(it.Pruned, t.id)]
 		default:
 			isReplaced = t.hasSecrets() || record.before != nil && record.before.Secrets != nil
@@ -138,7 +137,7 @@ func probesOf(records map[string]recordPair, log *journal.Log) map[probed]json.R
 	probes := map[probed]json.RawMessage{}
 	for id, record := range records {
 		r := record.before.Resource(id)
-		if kinds.Of(&r) != kinds.Unit && !livestate.IsProject(&r) {
+		if history.KindOf(&r) != history.Unit && !livestate.IsProject(&r) {
 			continue
 		}
 		service := probed{r.Type, cmp.Or(r.Text("path"), r.Text("name"))}

@@ -6,7 +6,7 @@ import (
 
 	"gyrum.ai/engine/baseline"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/format/authorizedkeys"
+	"gyrum.ai/internal/format/sshdconfig"
 )
 
 // DeletedKey is an SSH key that an apply prunes whoever has put it on the host.
@@ -22,14 +22,14 @@ type DeletedKey struct {
 func (p Pruning) revocableKeys(f *facts) []DeletedKey {
 	return slices.DeleteFunc(slices.Clone(p.Keys), func(deleted DeletedKey) bool {
 		key := &deleted.Earlier
-		blob := authorizedkeys.Blob(key.Text("key"))
+		blob := sshdconfig.KeyBlob(key.Text("key"))
 		u, isLocal := f.logins().user(key.Text("user"))
 		if !isLocal || blob == "" {
 			return true
 		}
 
 		stored, err := f.logins().keysOf(u)
-		stored = slices.DeleteFunc(stored, func(k storedKey) bool { return authorizedkeys.Blob(k.text) != blob })
+		stored = slices.DeleteFunc(stored, func(k storedKey) bool { return sshdconfig.KeyBlob(k.text) != blob })
 		if err != nil || len(stored) == 0 {
 			return true
 		}
@@ -86,7 +86,7 @@ func (l *logins) missingKeyOf(user string, declared []drift.Resource) string {
 	stored, _ := l.keysOf(u) // a key that cannot be read counts as missing
 	for i := range declared {
 		r := &declared[i]
-		isStored := func(k storedKey) bool { return authorizedkeys.Blob(k.text) == authorizedkeys.Blob(r.Text("key")) }
+		isStored := func(k storedKey) bool { return sshdconfig.KeyBlob(k.text) == sshdconfig.KeyBlob(r.Text("key")) }
 		if baseline.AccessOf(r) == baseline.SSHKey && r.Text("user") == user && !slices.ContainsFunc(stored, isStored) {
 			return r.ID
 		}

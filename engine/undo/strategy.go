@@ -16,8 +16,8 @@ import (
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/history"
 	"gyrum.ai/internal/history/reversal"
-	"gyrum.ai/internal/history/undorole"
 	"gyrum.ai/internal/util/canonical"
 )
 
@@ -35,7 +35,7 @@ func (f *facts) thingOf(it drift.Item, types []drift.Type, cleanup bool) *thing 
 	}
 	traits := types[i].Completed().Traits
 	t.Declared, t.traits, t.strategy = it.Declared, &traits, traits.Undo
-	if cleanup && !undorole.IsTemporary(it.Role) {
+	if cleanup && !history.IsTemporaryRole(it.Role) {
 		t.pruned = it.Pruned != ""
 		t.declaredAs, t.declaredID = baseline.KeyOf(t.builtIn()), cmp.Or(it.Pruned, t.id)
 		if t.pruned && t.declaredAs == t.id {

@@ -13,8 +13,7 @@ import (
 	"gyrum.ai/internal/backend/postgres"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/format/unitfile"
-	"gyrum.ai/internal/history/kinds"
-	"gyrum.ai/internal/record/livekind"
+	"gyrum.ai/internal/history"
 )
 
 // successors finds the declared resources that have taken a dropped thing over under another id, so that its removal would undo their work.
@@ -87,7 +86,7 @@ func (s *successors) findUnits() map[string]string {
 
 // heirOf is postgres.Heir for a resource of any type.
 func heirOf(old *drift.Resource, resources []drift.Resource) (id string, isWhole bool) {
-	if !slices.ContainsFunc(old.Traits().Makes, func(m drift.Thing) bool { return m.Kind == livekind.DatabaseGrant }) {
+	if !slices.ContainsFunc(old.Traits().Makes, func(m drift.Thing) bool { return m.Kind == drift.LiveDatabaseGrant }) {
 		return "", false
 	}
 	return postgres.Heir(old, resources)
@@ -135,7 +134,7 @@ func foldKey(key string) string {
 
 // isSameRule reports whether two firewall rules differ only in their names.
 func isSameRule(old, r *drift.Resource) bool {
-	if kinds.Of(old) != kinds.FirewallRule || r.Type != old.Type {
+	if history.KindOf(old) != history.FirewallRule || r.Type != old.Type {
 		return false
 	}
 	a, b := fieldsOf(old.Declared), fieldsOf(r.Declared)

@@ -7,7 +7,7 @@ import (
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/history/kinds"
+	"gyrum.ai/internal/history"
 	"gyrum.ai/internal/record/unconfirmed"
 	"gyrum.ai/internal/system/files"
 	"gyrum.ai/internal/system/fsys"
@@ -58,7 +58,7 @@ func (t *thing) builtIn() *drift.Resource {
 }
 
 // kind returns the meaning of the thing's type.
-func (t *thing) kind() kinds.Kind { return kinds.Of(t.resource()) }
+func (t *thing) kind() history.Kind { return history.KindOf(t.resource()) }
 
 // thingsOf returns what the run changed, in that order, each thing once. It adds to the result what belongs to nothing. For a cleanup, an
 // SSH key is a thing, and not the file that has it.

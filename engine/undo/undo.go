@@ -22,7 +22,7 @@ import (
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/history/undorole"
+	"gyrum.ai/internal/history"
 	"gyrum.ai/internal/system/fsys"
 	"gyrum.ai/internal/system/pkgdb"
 	"gyrum.ai/internal/util/advice"
@@ -30,21 +30,21 @@ import (
 
 // roles are the roles that the catalog declares, in the order of execution. Units stop before their files and packages go. Each kind
 // of thing has its own role, so that a package that cannot be installed again does not keep files from coming back.
-var roles = []string{"resources", "stop", "packages", undorole.Files, "units", "accounts"}
+var roles = []string{"resources", "stop", "packages", history.FilesRole, "units", "accounts"}
 
 // The prefixes of the roles.
 const (
-	undoing   = undorole.Undo
-	redoing   = undorole.Redo
-	cleaning  = undorole.Cleanup
-	returning = undorole.Return
+	undoing   = history.UndoRole
+	redoing   = history.RedoRole
+	cleaning  = history.CleanupRole
+	returning = history.ReturnRole
 )
 
 func (result *Result) roleOf(kind drift.ThingKind, declared map[string]any) string {
 	if kind == drift.Unit && declared["state"] == "stopped" {
 		return result.does + "stop"
 	}
-	byKind := map[drift.ThingKind]string{drift.Package: "packages", drift.File: undorole.Files, drift.Directory: undorole.Files, drift.Unit: "units"}
+	byKind := map[drift.ThingKind]string{drift.Package: "packages", drift.File: history.FilesRole, drift.Directory: history.FilesRole, drift.Unit: "units"}
 	return result.does + cmp.Or(byKind[kind], "accounts")
 }
 

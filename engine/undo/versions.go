@@ -9,7 +9,7 @@ import (
 
 	"gyrum.ai/engine/host"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/format/systemdpath"
+	"gyrum.ai/internal/format/unitfile"
 	"gyrum.ai/internal/util/canonical"
 	"gyrum.ai/internal/util/lazy"
 	"gyrum.ai/internal/util/subpath"
@@ -57,7 +57,7 @@ func (a Applied) earlierVersions(things []*thing) (risks []string) {
 // newlyNames returns a function that reports whether the thing is a link or a file that did not name a path before the
 // run, and does now.
 func (t *thing) newlyNames(stateDir string) func(delivered string) bool {
-	definition, _ := systemdpath.DefinitionAt(t.Name)
+	definition, _ := unitfile.DefinitionAt(t.Name)
 	if t.Kind != drift.File || t.isNew() && !definition.DropIn || t.isDownload() {
 		return func(string) bool { return false }
 	}

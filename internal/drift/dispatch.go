@@ -8,7 +8,6 @@ import (
 	"maps"
 	"slices"
 
-	"gyrum.ai/internal/record/livekind"
 	"gyrum.ai/internal/util/canonical"
 )
 
@@ -92,7 +91,7 @@ var grantedFields = map[string][]string{
 }
 
 // impliedKinds has the live state that custom types of 0.3.0 could declare only through Conflicts.
-var impliedKinds = map[string]ThingKind{ConflictSysctl: livekind.Kernel, ConflictUFW: livekind.Kernel, ConflictNftables: livekind.Ruleset}
+var impliedKinds = map[string]ThingKind{ConflictSysctl: LiveKernel, ConflictUFW: LiveKernel, ConflictNftables: LiveRuleset}
 
 // byKind has the defaults for a type that owns a thing of each kind.
 var byKind = map[ThingKind]Dispatch{

@@ -1,5 +1,3 @@
-// Package resource holds what a manifest declares: one typed record for each resource, in the order of apply. It
-// knows nothing of hosts, plugins or files on disk.
 package drift
 
 import (

@@ -1,7 +1,3 @@
-// Package outcome reduces the report of a check to what two checks can be compared by: each item's resource and the
-// action that would be done. Texts, times and observed records are left out.
-//
-//	changes := outcome.Compare(outcome.Of(before), outcome.Of(after))
 package drift
 
 import (

@@ -3,8 +3,6 @@ package drift
 import (
 	"fmt"
 	"slices"
-
-	"gyrum.ai/internal/record/livekind"
 )
 
 // Type is what the engine knows of a resource type. Everything but the digests comes from the type's plugin.cue, so
@@ -78,8 +76,8 @@ func (t *Traits) Check() error {
 	for i, thing := range things {
 		kinds := ThingKinds()
 		if i < len(t.Makes) {
-			kinds = append(kinds, livekind.Kernel, livekind.Ruleset, livekind.DatabaseRole, livekind.Database, livekind.DatabaseGrant, livekind.Mount,
-				livekind.PackageInput, livekind.Permissions, livekind.ComposeProject)
+			kinds = append(kinds, LiveKernel, LiveRuleset, LiveDatabaseRole, LiveDatabase, LiveDatabaseGrant, LiveMount,
+				LivePackageInput, LivePermissions, LiveComposeProject)
 		}
 		if !slices.Contains(kinds, thing.Kind) {
 			return fmt.Errorf("there is no kind %q of things; write one of %v", thing.Kind, kinds)

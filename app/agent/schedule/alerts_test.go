@@ -13,7 +13,6 @@ import (
 	"gyrum.ai/engine/doctor"
 	"gyrum.ai/engine/status"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/record/problem"
 	"gyrum.ai/internal/record/state"
 	"gyrum.ai/internal/record/verdict"
 )
@@ -63,7 +62,7 @@ func (a *alerting) check(things string) string {
 		case "failed":
 			found = append(found, doctor.Finding{Kind: verdict.Failed, Subject: "a.service", What: "a.service has failed", Details: []string{"needle"}})
 		case "unloaded":
-			found = append(found, doctor.Finding{Kind: problem.NotLoaded, Subject: "file:/a", What: "it is not loaded"})
+			found = append(found, doctor.Finding{Kind: drift.NotLoaded, Subject: "file:/a", What: "it is not loaded"})
 		case "loop":
 			found = append(found, doctor.Finding{Kind: verdict.CrashLoop, Subject: "a.service", What: "a.service crashes"})
 		case "disk":

@@ -12,7 +12,7 @@ import (
 	"gyrum.ai/app/rollout/ledger"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/record/secretdigest"
+	"gyrum.ai/internal/history/withheld"
 	"gyrum.ai/internal/record/state"
 	"gyrum.ai/internal/system/fsys"
 )
@@ -33,7 +33,7 @@ type Applied struct {
 	FailOnProblems bool `json:"fail_on_problems,omitempty"`
 	// Role is the manifest that Host.Role returned for the apply. A later program might generate another one, which would be drift.
 	Role    string            `json:"role"`
-	Secrets *secretdigest.Set `json:"secrets"`
+	Secrets *withheld.Digests `json:"secrets"`
 	// Types are those whose modules the check needs.
 	Types []string `json:"types"`
 	// Copy is the name of the directory with the catalog.

@@ -12,7 +12,6 @@ import (
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/catalog/lint"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/record/problem"
 )
 
 // The kinds of topic.
@@ -117,7 +116,7 @@ func (t Topic) Page() text.Page {
 	page := text.Page{Title: fmt.Sprintf("%s: %s", t.Name, t.Summary()), Words: []string{t.Doc}}
 	if t.Class == drift.ClassProblem {
 		page.Words = append(page.Words, "In a check, this is a problem, so the host is not in sync. To accept it, add "+
-			problem.ID(t.Name, "RESOURCE")+" with a reason to accepted_differences in the host record.")
+			drift.ProblemID(t.Name, "RESOURCE")+" with a reason to accepted_differences in the host record.")
 	}
 	return page
 }

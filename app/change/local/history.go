@@ -7,16 +7,15 @@ import (
 	"strings"
 	"time"
 
+	"gyrum.ai/app/rollout/filter"
 	"gyrum.ai/app/ui/text"
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/undo"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/format/mounttab"
-	"gyrum.ai/internal/record/origin"
 	"gyrum.ai/internal/record/rundiff"
 	"gyrum.ai/internal/system/files"
-	"gyrum.ai/internal/util/duration"
 )
 
 // HistoryQuery selects runs.
@@ -92,7 +91,7 @@ func ParseSince(value string, now time.Time) (time.Time, error) {
 	case "yesterday":
 		return today.AddDate(0, 0, -1), nil
 	}
-	if age, err := duration.Parse(value); err == nil && age > 0 {
+	if age, err := filter.ParseDuration(value); err == nil && age > 0 {
 		return now.Add(-age), nil
 	}
 	for _, layout := range []string{time.RFC3339, "2006-01-02 15:04:05Z07:00", time.DateTime, "2006-01-02 15:04", time.DateOnly} {
@@ -159,7 +158,7 @@ func applyEntry(summary journal.Summary, log *journal.Log) text.HistoryEntry {
 		wasInterrupted := it.Result == nil && log.Intent(i) != nil
 		if wasInterrupted || it.WasBegun() {
 			entry.Changed = append(entry.Changed, text.HistoryChange{
-				Resource: it.Resource.ID, Changes: it.Changes, Edit: origin.IsEdit(it.Origin),
+				Resource: it.Resource.ID, Changes: it.Changes, Edit: drift.IsManualEdit(it.Origin),
 				Failed: wasInterrupted || it.Result.Status == drift.Failed,
 				Paths:  append(declaredPaths(it), targets[it.Resource.ID]...),
 			})

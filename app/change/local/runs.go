@@ -16,7 +16,7 @@ import (
 	"gyrum.ai/app/ui/text"
 	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/engine/journal"
-	"gyrum.ai/engine/pause"
+	"gyrum.ai/engine/status"
 	"gyrum.ai/engine/undo"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/system/fsys"
@@ -146,7 +146,7 @@ func (s State) Applying() error {
 
 // PausedBeyond describes the present pause if it lasts beyond a time. Otherwise it returns "".
 func (s State) PausedBeyond(t time.Time) (string, error) {
-	paused, err := pause.Read(FS(), string(s), time.Now())
+	paused, err := status.ReadPause(FS(), string(s), time.Now())
 	if err != nil {
 		return "", Hint(err)
 	}

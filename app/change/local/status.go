@@ -13,7 +13,6 @@ import (
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/journal"
-	"gyrum.ai/engine/pause"
 	"gyrum.ai/engine/status"
 	"gyrum.ai/engine/undo"
 	"gyrum.ai/internal/drift"
@@ -24,7 +23,7 @@ import (
 func (s State) Status(known *status.Status, dir string, now time.Time) (out text.Status, err error) {
 	out = text.Status{Status: known.WithProblemsInCode(), Catalog: catalog.CheckoutOf(dir, known.Host)}
 	if out.Interrupted, err = s.interrupted(known); err == nil {
-		out.Paused, err = pause.Read(FS(), string(s), now)
+		out.Paused, err = status.ReadPause(FS(), string(s), now)
 	}
 	if err == nil {
 		out.Unconfirmed, err = undo.ReadPending(string(s))

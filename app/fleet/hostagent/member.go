@@ -25,7 +25,7 @@ import (
 	"gyrum.ai/app/ui/filediff"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/journal"
-	"gyrum.ai/engine/patch/updates"
+	"gyrum.ai/engine/patch"
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/engine/status"
 	"gyrum.ai/internal/drift"
@@ -73,7 +73,7 @@ func newMember(c engine.Config, version string) (*member.Member, error) {
 				map[string]string{"GYRUM_CATALOG": dir, agent.ApprovalVariable: approval, agent.PeopleVariable: strings.Join(by, " ")})
 		},
 		Patcher:        newPatcher(c),
-		Updates:        new(updates.Reader).Read,
+		Updates:        new(patch.UpdatesReader).Read,
 		Dropped:        (*engine.Engine).Dropped,
 		InstallSigners: agent.InstallSigners,
 		Applying:       func() bool { return local.State(c.StateDir).Applying() != nil },

@@ -13,7 +13,6 @@ import (
 	"gyrum.ai/app/agent"
 	"gyrum.ai/app/change"
 	"gyrum.ai/app/fleet/member"
-	"gyrum.ai/app/fleet/orders"
 	"gyrum.ai/app/protocol/approval"
 	"gyrum.ai/app/protocol/view"
 	"gyrum.ai/app/ui/text"
@@ -42,7 +41,7 @@ func newPatcher(c engine.Config) *member.Patcher {
 	file := func(name string) string { return filepath.Join(c.StateDir, "agent/patch", name) }
 	start := func(ctx context.Context, name string, o patchOrder) error {
 		o.Host, o.Catalog, o.StateDir = c.Host, c.Catalog, c.StateDir
-		if err := orders.Place(file(name), o); err != nil {
+		if err := placeOrder(file(name), o); err != nil {
 			return err
 		}
 		return agent.StartPatch(ctx, name)
@@ -53,23 +52,23 @@ func newPatcher(c engine.Config) *member.Patcher {
 	return &member.Patcher{Boot: sandboxedBootState,
 		Plan: func(ctx context.Context, q view.PatchQuery) (*view.PatchPlan, error) {
 			plan, name := &view.PatchPlan{}, "plan-"+q.ID
-			done, err := orders.Result(file(name), plan)
+			done, err := orderResult(file(name), plan)
 			switch plan.Pending = !done; {
 			case err == nil:
 			case !errors.Is(err, fs.ErrNotExist):
 				return nil, failure(err)
-			case orders.Prune(file("plan-*"), time.Hour) == 0: // one at a time, however often the hub asks
+			case pruneOrders(file("plan-*"), time.Hour) == 0: // one at a time, however often the hub asks
 				return plan, start(ctx, name, patchOrder{Security: q.Security, Reboot: q.Reboot})
 			}
 			return plan, nil
 		},
 		Start: func(ctx context.Context, v *approval.Valid, versions []string) error {
-			orders.Prune(file("*"), approval.Longest)
+			pruneOrders(file("*"), approval.Longest)
 			return start(ctx, v.ID, patchOrder{Approval: v.ID, People: v.People, Versions: versions, Reboot: v.Patch.Reboot})
 		},
 		Result: func(id string) (*member.PatchResult, error) {
 			result := &member.PatchResult{}
-			switch done, err := orders.Result(file(id), result); {
+			switch done, err := orderResult(file(id), result); {
 			case err != nil:
 				return nil, failure(err)
 			case !done:
@@ -95,7 +94,7 @@ func sandboxedBootState(ctx context.Context) (id string, up bool) {
 
 // ServePatchOrder is the program of gyrum-patch@.service. runner returns the runner for an order's catalog and state directory.
 func ServePatchOrder(ctx context.Context, file string, runner func(catalog, host, stateDir string) change.Runner) error {
-	return orders.Run(file, func(o *patchOrder) any {
+	return runOrder(file, func(o *patchOrder) any {
 		r, q := runner(o.Catalog, o.Host, o.StateDir), change.New(change.Patch)
 		r.Confirmer.Approval, r.Confirmer.People = o.Approval, strings.Join(o.People, " ")
 		if o.Approval == "" {

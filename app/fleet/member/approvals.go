@@ -13,8 +13,8 @@ import (
 	"gyrum.ai/app/protocol/message"
 	"gyrum.ai/app/protocol/pipe"
 	"gyrum.ai/engine/journal"
-	"gyrum.ai/engine/pause"
 	"gyrum.ai/engine/plan"
+	"gyrum.ai/engine/status"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/record/state"
 	"gyrum.ai/internal/record/verdict"
@@ -226,7 +226,7 @@ func (m *Member) site() (approval.Site, error) {
 	if err := m.trust(&site); err != nil { // they may have changed a moment ago
 		return site, err
 	}
-	paused, err := pause.Read(m.System, m.StateDir, time.Now())
+	paused, err := status.ReadPause(m.System, m.StateDir, time.Now())
 	if err != nil {
 		return site, err
 	}

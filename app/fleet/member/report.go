@@ -17,7 +17,6 @@ import (
 	"gyrum.ai/app/rollout/filter"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/journal"
-	"gyrum.ai/engine/pause"
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/engine/plugin/tape"
 	"gyrum.ai/engine/status"
@@ -158,7 +157,7 @@ func (m *Member) compose(ctx context.Context, e *engine.Engine, items []drift.It
 	if known != nil && known.Apply != nil {
 		r.Applies = m.applies(known.Apply.ID)
 	}
-	if p, err := pause.Read(m.System, m.StateDir, time.Now()); err == nil && p != nil {
+	if p, err := status.ReadPause(m.System, m.StateDir, time.Now()); err == nil && p != nil {
 		r.Paused = "applies are paused: " + p.Reason
 	}
 	if frozen := e.HostPlan().Frozen(time.Now()); frozen != nil {

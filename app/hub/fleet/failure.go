@@ -11,7 +11,6 @@ import (
 	"gyrum.ai/app/protocol/view"
 	"gyrum.ai/engine/status"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/record/problem"
 )
 
 // failureIn returns why an apply or a rollout failed on a host that has not recovered since, or "".
@@ -52,7 +51,7 @@ func Problems(r *message.Report) (sentences []string) {
 	command := func(name string) string { return "gyrum ssh " + name + " " + r.Host }
 	var others []string
 	for _, p := range r.Status.Problems(command) {
-		if p.Code == problem.DroppedAccess {
+		if p.Code == drift.DroppedAccess {
 			sentences = append(sentences, p.String())
 		} else {
 			others = append(others, p.String())

@@ -14,7 +14,7 @@ import (
 	"gyrum.ai/engine/status"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/record/leftover"
-	"gyrum.ai/internal/record/pending"
+	"gyrum.ai/internal/record/outcome"
 	"gyrum.ai/internal/util/compat"
 )
 
@@ -221,7 +221,7 @@ func (h *Host) row(now time.Time, f *Fleet) view.Host {
 		row.Since = r.Failed
 	}
 	for _, d := range h.differs {
-		row.Pending = row.Pending || d.of.Reason.Code == pending.Reason
+		row.Pending = row.Pending || d.of.Reason.Code == outcome.MountPending
 		if d.of.Severity == drift.SeverityWarn {
 			continue
 		}
@@ -246,7 +246,7 @@ func (h *Host) row(now time.Time, f *Fleet) view.Host {
 	}
 	row.Note = cmp.Or(row.Note, r.Problem, row.Stale, r.Failure, r.Obstacle, r.Paused)
 	if row.Note == "" && row.Pending {
-		row.Note = "a mount is " + pending.State
+		row.Note = "a mount is " + outcome.PendingUntilBoot
 	}
 	if row.Note == "" && row.Dropped > 0 && r.Access == 0 { // in a list, a note hides the finding
 		row.Note = fmt.Sprintf("the catalog no longer has %s that gyrum managed; to review and remove, run gyrum ssh cleanup %s",

@@ -16,7 +16,6 @@ import (
 	"gyrum.ai/app/protocol/view"
 	"gyrum.ai/app/rollout/filter"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/record/origin"
 )
 
 // changesPage is the first page.
@@ -119,7 +118,7 @@ func (s *Server) changesPage(r *http.Request, who *view.Session) (content, any, 
 			at = 0
 		case c.leftBehind:
 			at = 1
-		case c.Cause == "host", origin.IsEdit(c.Origin):
+		case c.Cause == "host", drift.IsManualEdit(c.Origin):
 			at = 3
 		}
 		groups[at].Changes = append(groups[at].Changes, c)

@@ -15,7 +15,6 @@ import (
 	"gyrum.ai/app/rollout/filter"
 	"gyrum.ai/engine/status"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/record/origin"
 )
 
 // functions are those of the templates.
@@ -128,8 +127,8 @@ func summary(c *view.Change) string {
 }
 
 func cause(c *view.Change) string {
-	if c.Origin == origin.Both || c.Origin == origin.Unknown { // Cause has no value for these
-		return origin.Describe(c.Origin)
+	if c.Origin == drift.OriginBoth || c.Origin == drift.OriginUnknown { // Cause has no value for these
+		return drift.DescribeOrigin(c.Origin)
 	}
 	switch c.Cause {
 	case status.Host:

@@ -12,7 +12,6 @@ import (
 	"gyrum.ai/app/protocol/message"
 	"gyrum.ai/engine/status"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/record/origin"
 	"gyrum.ai/internal/util/lazy"
 )
 
@@ -34,7 +33,7 @@ func ChangesOf(r *message.Report) []Change {
 		}
 		changes[i] = Change{Digest: digest, Resource: it.Resource, Role: it.Role, Verb: it.Action.Verb, Severity: it.Severity, Reason: it.Reason,
 			Changes: it.Changes, Blocked: it.Blocked, Note: noteOf(it), Diff: r.Diffs[it.Resource.ID], Cause: d.Cause, Since: d.Since, Interrupts: interrupts(it), BecauseOf: it.BecauseOf, Hosts: []string{r.Host}}
-		if origin.Describe(it.Origin) != "" {
+		if drift.DescribeOrigin(it.Origin) != "" {
 			changes[i].Origin = it.Origin
 		}
 		changes[i].Key = described(&changes[i])
@@ -74,7 +73,7 @@ func described(c *Change) string {
 	}
 	put(c.Digest, c.Resource.Type, c.Resource.ID, c.Role, string(c.Verb), string(c.Severity), c.Reason.Code, c.Blocked, fmt.Sprint(c.Interrupts))
 	put(c.BecauseOf...)
-	if origin.IsEdit(c.Origin) || c.Origin == origin.Unknown {
+	if drift.IsManualEdit(c.Origin) || c.Origin == drift.OriginUnknown {
 		put("origin", c.Origin)
 	}
 	for _, x := range c.Changes {

@@ -9,7 +9,6 @@ import (
 
 	"gyrum.ai/app/discover"
 	"gyrum.ai/app/discover/secrettrace"
-	"gyrum.ai/app/discover/sysfiles"
 	"gyrum.ai/app/rehearse/hostscan"
 	"gyrum.ai/app/ui/filediff"
 	"gyrum.ai/engine/catalog/findings"
@@ -130,7 +129,7 @@ func incidental(path string, before, after hostscan.Entry, s *Phase) [2]string {
 	existed := before.Kind != hostscan.Absent
 	foreign := s == nil || s.Foreign[path]
 	switch {
-	case sysfiles.Generated(path), hostscan.IsDerivedLink(path, cmp.Or(after.Target, before.Target)), hostscan.DerivedFile().MatchString(path):
+	case discover.IsGenerated(path), hostscan.IsDerivedLink(path, cmp.Or(after.Target, before.Target)), hostscan.DerivedFile().MatchString(path):
 		return [2]string{"that tools generate"}
 	case !foreign, existed && subpath.Within(path, "/etc"):
 	case s != nil && s.Apt != "", s != nil && s.changedPackages() && subpath.Within(path, "/usr") && !subpath.Within(path, "/usr/local"):

@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/record/problem"
 	"gyrum.ai/internal/record/verdict"
 	"gyrum.ai/internal/system/inventory"
 	"gyrum.ai/internal/util/subpath"
@@ -149,7 +148,7 @@ func (c *Comparison) accept(found []Difference, reasons map[string]string) {
 				used, found[i].Reason = true, cmp.Or(d.Reason, reasons[pattern])
 			}
 		}
-		if !used && !strings.HasPrefix(pattern, problem.IDPrefix) {
+		if !used && !strings.HasPrefix(pattern, drift.ProblemPrefix) {
 			c.Unused = append(c.Unused, pattern)
 		}
 	}

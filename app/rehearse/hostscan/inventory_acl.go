@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"gyrum.ai/app/discover/sysfiles"
+	"gyrum.ai/app/discover"
 )
 
 // HasPrivileges reports whether the extended attributes of an Entry include an ACL or capabilities.
@@ -32,7 +32,7 @@ func (s *survey) addACL(dir string) {
 	if parent == own || hasDefaultACL(parent) {
 		return
 	}
-	it := Item{ID: "directory:" + dir, Kind: Configuration, Package: s.packageOf(dir), Origin: Permissions, OfMachine: sysfiles.OfMachine(dir + "/x")}
+	it := Item{ID: "directory:" + dir, Kind: Configuration, Package: s.packageOf(dir), Origin: Permissions, OfMachine: discover.IsOfMachine(dir + "/x")}
 	it.setFile(s.attributes(dir))
 	s.add(it)
 }

@@ -12,7 +12,6 @@ import (
 	"syscall"
 
 	"gyrum.ai/app/discover"
-	"gyrum.ai/app/discover/sysfiles"
 	"gyrum.ai/internal/format/crontab"
 	"gyrum.ai/internal/system/inventory"
 	"gyrum.ai/internal/util/lazy"
@@ -62,7 +61,7 @@ func (s *survey) addDirectory(top string) {
 
 // measure describes the files below a path that neither a package nor useradd put there.
 func (s *survey) measure(top string) Item {
-	it := Item{ID: "data:" + top, Kind: Data, Package: s.packageOf(top), Entries: map[string]string{}, OfMachine: sysfiles.OfMachine(top + "/x")}
+	it := Item{ID: "data:" + top, Kind: Data, Package: s.packageOf(top), Entries: map[string]string{}, OfMachine: discover.IsOfMachine(top + "/x")}
 	if it.Package == "base-files" {
 		it.Package = ""
 	}

@@ -13,7 +13,6 @@ import (
 	"syscall"
 
 	"gyrum.ai/app/discover"
-	"gyrum.ai/app/discover/sysfiles"
 	"gyrum.ai/internal/format/crontab"
 	"gyrum.ai/internal/format/mounttab"
 	"gyrum.ai/internal/util/lazy"
@@ -82,9 +81,9 @@ func (s *survey) walk(kind Kind, top string, visit func(path string, d fs.DirEnt
 		case err != nil:
 			s.fail(kind, err)
 		case s.apart[path] && path != top && !d.IsDir():
-		case d.IsDir() && (s.foreign[path] || s.apart[path] && path != top || slices.Contains(s.skip, path) || sysfiles.Generated(path+"/x")):
+		case d.IsDir() && (s.foreign[path] || s.apart[path] && path != top || slices.Contains(s.skip, path) || discover.IsGenerated(path+"/x")):
 			return fs.SkipDir
-		case d.IsDir() || !slices.Contains(s.skip, path) && (s.owners[path] != nil || !sysfiles.Generated(path)):
+		case d.IsDir() || !slices.Contains(s.skip, path) && (s.owners[path] != nil || !discover.IsGenerated(path)):
 			next := visit(path, d)
 			if d.IsDir() && path != journalDir {
 				s.addACL(path)
@@ -117,7 +116,7 @@ func (s *survey) addConfiguration() {
 				return fs.SkipDir
 			case subpath.Within(path, "/etc") && !subpath.Within(path, "/etc/systemd"):
 				if e := s.attributes(path); !isPlainDirectory(e) { // others matter only through their files
-					it := Item{ID: "directory:" + path, Kind: Configuration, Package: s.packageOf(path), Origin: Unpackaged, OfMachine: sysfiles.OfMachine(path + "/x")}
+					it := Item{ID: "directory:" + path, Kind: Configuration, Package: s.packageOf(path), Origin: Unpackaged, OfMachine: discover.IsOfMachine(path + "/x")}
 					it.setFile(e)
 					if s.owners[path] != nil {
 						it.Origin, it.Package = Permissions, cmp.Or(it.Package, s.owners[path][0])
@@ -162,8 +161,8 @@ func (s *survey) addRemoved() {
 		if !isConfiguration && (!installedTree().MatchString(path) || s.isForeign(path)) {
 			continue
 		}
-		if missing(path) && (isConfiguration || !stripped().MatchString(path) && !sysfiles.Generated(path) && !missing(filepath.Dir(path))) {
-			s.add(Item{ID: "file:" + path, Kind: Configuration, Package: s.packageOf(path), Origin: Removed, OfMachine: sysfiles.OfMachine(path)})
+		if missing(path) && (isConfiguration || !stripped().MatchString(path) && !discover.IsGenerated(path) && !missing(filepath.Dir(path))) {
+			s.add(Item{ID: "file:" + path, Kind: Configuration, Package: s.packageOf(path), Origin: Removed, OfMachine: discover.IsOfMachine(path)})
 		}
 	}
 }
@@ -211,7 +210,7 @@ func (s *survey) addFile(path string, d fs.DirEntry) {
 		return
 	}
 	it.Package = s.packageOf(path)
-	it.OfMachine = sysfiles.OfMachine(path)
+	it.OfMachine = discover.IsOfMachine(path)
 	file := s.attributes(path)
 	if s.keys[path] {
 		it.Package, it.Application = "", "users"

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"io"
 
-	"gyrum.ai/app/rehearse/reads"
+	"gyrum.ai/app/rehearse"
 	"gyrum.ai/app/ui/text"
 )
 
@@ -12,7 +12,7 @@ import (
 const shownFiles = 8
 
 // Print writes a report as text. It writes nothing if there is nothing to do.
-func Print(w io.Writer, r *reads.Report, verbose bool) {
+func Print(w io.Writer, r *rehearse.ReadsReport, verbose bool) {
 	if r == nil {
 		return
 	}

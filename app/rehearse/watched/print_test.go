@@ -4,11 +4,11 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/app/rehearse/reads"
+	"gyrum.ai/app/rehearse"
 )
 
 func TestOnlyFilesThatNeedADeclarationAreReported(t *testing.T) {
-	recording := &reads.Recording{Services: []reads.Service{{Unit: "app.service", Files: []reads.File{
+	recording := &rehearse.Recording{Services: []rehearse.RecordedService{{Unit: "app.service", Files: []rehearse.OpenedFile{
 		{Path: "/etc/hosts"}, {Path: "/etc/passwd"}, {Path: "/etc/ssh/ssh_host_rsa_key"}, {Path: "/run/app.pid"}, {Path: "/srv/app.log", Written: true},
 		{Path: "/srv/ignored"}, {Path: "/srv/my key"}, {Path: "/usr/bin/app"},
 	}}}}
@@ -23,7 +23,7 @@ func TestOnlyFilesThatNeedADeclarationAreReported(t *testing.T) {
 
 func TestAMissingRecordingIsNotTakenForAnEmptyOne(t *testing.T) {
 	var out strings.Builder
-	Print(&out, Host{}.judge(&reads.Recording{Unavailable: "the kernel lacks fanotify"}, nil), false)
+	Print(&out, Host{}.judge(&rehearse.Recording{Unavailable: "the kernel lacks fanotify"}, nil), false)
 	if !strings.Contains(out.String(), "Not recorded: which files the services read, because the kernel lacks fanotify.") {
 		t.Errorf("got %q", out.String())
 	}

@@ -12,10 +12,8 @@ import (
 	"syscall"
 
 	"gyrum.ai/app/discover"
-	"gyrum.ai/app/discover/sysfiles"
 	"gyrum.ai/app/rehearse"
 	"gyrum.ai/app/rehearse/copyjob"
-	"gyrum.ai/app/rehearse/reads"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/format/crontab"
 	"gyrum.ai/internal/system/inventory"
@@ -52,15 +50,15 @@ func (h Host) Unit(name string) *drift.Resource {
 }
 
 // RecordRunning starts this machine's running services in a copy, without an apply, and returns what they open.
-func (h Host) RecordRunning(ctx context.Context) *reads.Recording {
+func (h Host) RecordRunning(ctx context.Context) *rehearse.Recording {
 	recording, err := h.recordRunning(ctx)
 	if err != nil {
-		return &reads.Recording{Unavailable: err.Error()}
+		return &rehearse.Recording{Unavailable: err.Error()}
 	}
 	return recording
 }
 
-func (h Host) recordRunning(ctx context.Context) (*reads.Recording, error) {
+func (h Host) recordRunning(ctx context.Context) (*rehearse.Recording, error) {
 	units, err := copyjob.UnitsToStart(ctx)
 	if err != nil {
 		return nil, err
@@ -71,23 +69,23 @@ func (h Host) recordRunning(ctx context.Context) (*reads.Recording, error) {
 	}
 	for _, failure := range result.NotStarted {
 		unit, _, _ := strings.Cut(failure, ": ")
-		result.Opened.Services = append(result.Opened.Services, reads.Service{Unit: unit, Failed: true})
+		result.Opened.Services = append(result.Opened.Services, rehearse.RecordedService{Unit: unit, Failed: true})
 	}
 	return result.Opened, nil
 }
 
 // Judge reports what a recording in a copy of this machine shows.
-func (h Host) Judge(recording *reads.Recording) *reads.Report {
+func (h Host) Judge(recording *rehearse.Recording) *rehearse.ReadsReport {
 	fromPackages, err := discover.FromPackages(discover.ThisHost())
 	if err != nil {
-		recording = &reads.Recording{Unavailable: fmt.Sprint("the package database cannot be read: ", err)}
+		recording = &rehearse.Recording{Unavailable: fmt.Sprint("the package database cannot be read: ", err)}
 	}
 	return h.judge(recording, func(file string) bool { return fromPackages(file) || isState(file) })
 }
 
 // judge takes a function that reports whether a file needs no declaration.
-func (h Host) judge(recording *reads.Recording, accounted func(file string) bool) *reads.Report {
-	report := &reads.Report{Unavailable: recording.Unavailable, MissingInputs: []reads.MissingInput{}, Unprovided: []reads.Unprovided{}, NotRestarted: []string{}}
+func (h Host) judge(recording *rehearse.Recording, accounted func(file string) bool) *rehearse.ReadsReport {
+	report := &rehearse.ReadsReport{Unavailable: recording.Unavailable, MissingInputs: []rehearse.MissingInput{}, Unprovided: []rehearse.Unprovided{}, NotRestarted: []string{}}
 	d := newDeclarations(h.Resources, recording.Resolved)
 	for _, s := range recording.Services {
 		if inventory.OnDemand(s.Unit) {
@@ -96,7 +94,9 @@ func (h Host) judge(recording *reads.Recording, accounted func(file string) bool
 		if s.Failed && !slices.Contains(report.NotRestarted, s.Unit) {
 			report.NotRestarted = append(report.NotRestarted, s.Unit)
 		}
-		s.Files = slices.DeleteFunc(slices.Clone(s.Files), func(f reads.File) bool { return ofEveryProgram().MatchString(f.Path) || sysfiles.Generated(f.Path) })
+		s.Files = slices.DeleteFunc(slices.Clone(s.Files), func(f rehearse.OpenedFile) bool {
+			return ofEveryProgram().MatchString(f.Path) || discover.IsGenerated(f.Path)
+		})
 		unit := d.unit(namesOf(s)...)
 		missing := d.missingInputs(s)
 		for _, load := range []services.Load{services.Restart, services.Reload} {
@@ -105,9 +105,9 @@ func (h Host) judge(recording *reads.Recording, accounted func(file string) bool
 			}
 		}
 
-		u := reads.Unprovided{Unit: s.Unit}
+		u := rehearse.Unprovided{Unit: s.Unit}
 		for _, f := range s.Files {
-			expendable := f.Written || volatile().MatchString(f.Path) || sysfiles.OfMachine(f.Path)
+			expendable := f.Written || volatile().MatchString(f.Path) || discover.IsOfMachine(f.Path)
 			ignored := h.Ignores != nil && h.Ignores(f.Path)
 			if !expendable && !ignored && !d.provides(f.Path) && !accounted(f.Path) {
 				u.Files = append(u.Files, f.Path)
@@ -125,7 +125,7 @@ func (h Host) judge(recording *reads.Recording, accounted func(file string) bool
 }
 
 // namesOf returns the units whose restart reaches a service, beginning with its own.
-func namesOf(s reads.Service) []string {
+func namesOf(s rehearse.RecordedService) []string {
 	names := append([]string{s.Unit}, s.PartOf...)
 	for _, f := range s.Files {
 		for _, known := range services.Readers(f.Path) {
@@ -139,7 +139,7 @@ func namesOf(s reads.Service) []string {
 
 // loadOf returns what makes a service use a changed file. For a file that the table of services lacks, it is a reload only if the
 // author reloads the unit already, because a reload may not read every file.
-func loadOf(s reads.Service, unit *drift.Resource, file string) services.Load {
+func loadOf(s rehearse.RecordedService, unit *drift.Resource, file string) services.Load {
 	for _, known := range services.Readers(file) {
 		if known.RunsIn(s.Unit) {
 			return known.LoadOf(file)
@@ -165,7 +165,7 @@ func isReloadedFor(units []*drift.Resource, file string) bool {
 }
 
 // missingInputs returns the ids of the resources that a declared service reads and whose changes do not reach it, by what they need.
-func (d *declarations) missingInputs(s reads.Service) map[services.Load][]string {
+func (d *declarations) missingInputs(s rehearse.RecordedService) map[services.Load][]string {
 	ids := map[services.Load][]string{}
 	var units []*drift.Resource
 	for _, name := range namesOf(s) {
@@ -207,8 +207,8 @@ func inputID(r *drift.Resource) string {
 	return r.ID
 }
 
-func describeMissing(unit *drift.Resource, field string, ids []string) reads.MissingInput {
-	m := reads.MissingInput{Unit: unit.Text("name"), Role: unit.Role, Position: unit.Pos.String(), Field: field, Resources: ids}
+func describeMissing(unit *drift.Resource, field string, ids []string) rehearse.MissingInput {
+	m := rehearse.MissingInput{Unit: unit.Text("name"), Role: unit.Role, Position: unit.Pos.String(), Field: field, Resources: ids}
 	m.HasField = len(list(unit, m.Field)) > 0
 	var quoted []string
 	for _, id := range ids {
@@ -218,7 +218,7 @@ func describeMissing(unit *drift.Resource, field string, ids []string) reads.Mis
 	return m
 }
 
-func (h Host) adoptCommand(u reads.Unprovided) string {
+func (h Host) adoptCommand(u rehearse.Unprovided) string {
 	if len(u.Files) > maxAdopted {
 		return ""
 	}
@@ -242,7 +242,7 @@ func isState(file string) bool {
 }
 
 // Read reports for each resource with a file whether a service of a recording has opened it. The keys are ids.
-func Read(resources []drift.Resource, recording *reads.Recording) map[string]bool {
+func Read(resources []drift.Resource, recording *rehearse.Recording) map[string]bool {
 	d := newDeclarations(resources, recording.Resolved)
 	read := map[string]bool{}
 	for _, s := range recording.Services {

@@ -13,8 +13,6 @@ import (
 	"strings"
 	"time"
 	"unicode/utf8"
-
-	"gyrum.ai/internal/util/duration"
 )
 
 // State is what a fleet knows about a host, in one word.
@@ -147,7 +145,7 @@ func parse(text string) (word, error) {
 	case "catalog":
 		return word{match: func(h *Host, _ time.Time) bool { return value != "" && strings.HasPrefix(h.Catalog, value) }}, nil
 	case "seen":
-		age, err := duration.Parse(strings.TrimLeft(value, "<>"))
+		age, err := ParseDuration(strings.TrimLeft(value, "<>"))
 		if err != nil || value[0] != '<' && value[0] != '>' {
 			return word{}, fmt.Errorf("write seen:>2h for hosts that have been silent for 2 hours, or seen:<1d12h")
 		}

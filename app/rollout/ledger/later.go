@@ -10,7 +10,6 @@ import (
 
 	"gyrum.ai/app/rollout/updated"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/record/origin"
 	"gyrum.ai/internal/util/canonical"
 )
 
@@ -40,7 +39,7 @@ func (j Journal) LaterWork(id string, plan func() []drift.Item) (discarded, left
 		for _, c := range r.changes() {
 			line := cmp.Or(c.Pruned, c.Resource.ID) + ", " + r.author()
 			isReverted := c.isRevertedBy(reverting()) || c.losesAccountBy(reverting())
-			declaresNothingNew := c.Origin == origin.Host || c.Action.Verb == drift.Run
+			declaresNothingNew := c.Origin == drift.OriginHost || c.Action.Verb == drift.Run
 			switch {
 			case declaresNothingNew:
 			case isWork && isReverted:
@@ -116,7 +115,7 @@ func (j Journal) UndoneIn(plan []drift.Item) (ids []string, at time.Time) {
 	declared := map[string][]byte{}
 	for _, it := range plan {
 		mayHaveNewSecret := len(it.Bound) > 0
-		if it.Origin != origin.Host && it.Action.Verb != drift.Noop && !isAction(it) && !mayHaveNewSecret {
+		if it.Origin != drift.OriginHost && it.Action.Verb != drift.Noop && !isAction(it) && !mayHaveNewSecret {
 			declared[it.Resource.ID] = it.Declared
 		}
 	}

@@ -6,7 +6,6 @@ import (
 
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/record/runstate"
 	"gyrum.ai/internal/system/fsys"
 )
 
@@ -162,18 +161,18 @@ func (r Run) failedServices(other Run) (failed []failedService) {
 
 		found := reasonIn(other.log.Items, it.Resource.ID)
 		hasFailed := it.Result != nil && it.Result.Status == drift.Failed
-		if r.log.After != nil && runstate.IsFailing(reasonIn(r.log.After.Items, it.Resource.ID)) {
+		if r.log.After != nil && drift.IsFailing(reasonIn(r.log.After.Items, it.Resource.ID)) {
 			hasFailed = true
 		}
 		hasOwnFailure = hasOwnFailure || hasFailed
 
 		hasWorkedSince := found == "input-changes"
 		isKnown := isEarlier && hasFailed && !hasWorkedSince
-		if !isKnown && !runstate.IsFailing(found) {
+		if !isKnown && !drift.IsFailing(found) {
 			continue
 		}
 
-		service := failedService{name: it.Resource.ID, start: &it, hasStayedDown: isKnown && runstate.IsFailing(found)}
+		service := failedService{name: it.Resource.ID, start: &it, hasStayedDown: isKnown && drift.IsFailing(found)}
 		if isKnown && len(it.BecauseOf) == 0 { // it was due anyway, so the cause need not be an input
 			service.start = nil
 		}

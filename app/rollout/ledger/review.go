@@ -10,7 +10,6 @@ import (
 
 	"gyrum.ai/app/rollout/updated"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/record/runstate"
 	"gyrum.ai/internal/record/verdict"
 )
 
@@ -250,5 +249,5 @@ func Harm(executed, after *drift.Report) (found []verdict.Finding) {
 
 // isMereDrift reports whether a finding is drift that does not mean that a service is out of order.
 func isMereDrift(found verdict.Finding) bool {
-	return found.Kind == verdict.Drift && !runstate.IsDown(found.Aspect)
+	return found.Kind == verdict.Drift && !drift.IsDown(found.Aspect)
 }

@@ -8,7 +8,6 @@ import (
 
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/record/origin"
 	"gyrum.ai/internal/util/canonical"
 )
 
@@ -84,7 +83,7 @@ func (r *Run) ListChanges() {
 		return
 	}
 	r.addSources(r.Changes, func(it drift.Item) bool {
-		return it.Origin != origin.Host && it.Action.Verb != drift.Start && it.Action.Verb != drift.Run
+		return it.Origin != drift.OriginHost && it.Action.Verb != drift.Start && it.Action.Verb != drift.Run
 	})
 }
 

@@ -17,7 +17,7 @@ import (
 	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/record/pending"
+	recorded "gyrum.ai/internal/record/outcome"
 )
 
 // jointPlan has the plans of all selected hosts.
@@ -135,7 +135,7 @@ func (h *host) row() (view.Host, []view.Change) {
 	row.Reported, row.Digest, row.Revision = r.Plan.FinishedAt, r.Plan.Catalog.Digest, r.Plan.Catalog.Revision
 	changes := view.ChangesOf(&message.Report{Host: h.Name, Items: r.Plan.Items, Changes: r.Changes, Diffs: r.Diffs})
 	for _, ch := range changes {
-		row.Pending = row.Pending || ch.Reason.Code == pending.Reason
+		row.Pending = row.Pending || ch.Reason.Code == recorded.MountPending
 		if ch.Severity == drift.SeverityWarn {
 			continue
 		}

@@ -12,7 +12,7 @@ import (
 	"gyrum.ai/app/change"
 	"gyrum.ai/app/ssh/remote"
 	"gyrum.ai/engine"
-	"gyrum.ai/engine/patch/updates"
+	"gyrum.ai/engine/patch"
 	"gyrum.ai/internal/record/manualedit"
 	"gyrum.ai/internal/record/verdict"
 	"gyrum.ai/internal/system/machine"
@@ -66,7 +66,7 @@ func (s *Session) inspect(ctx context.Context) error {
 	}
 	now := e.Snapshot(ctx)
 	e.Close()
-	now.BootID, now.Booting, now.RebootDue = id, !up, updates.RebootDue()
+	now.BootID, now.Booting, now.RebootDue = id, !up, patch.RebootDue()
 	s.reply.Snapshot = &now
 	return s.runCommand(ctx)
 }

@@ -11,7 +11,7 @@ import (
 	"gyrum.ai/app/ssh/remote"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/journal"
-	"gyrum.ai/engine/patch/updates"
+	"gyrum.ai/engine/patch"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/record/verdict"
 	"gyrum.ai/internal/util/advice"
@@ -96,7 +96,7 @@ func (s *Session) condition(ctx context.Context) (verdict.Snapshot, error) {
 		return verdict.Snapshot{}, err
 	}
 	now := e.Snapshot(ctx).With(drift.Findings(report.Items))
-	now.BootID = cmp.Or(now.BootID, updates.BootID())
+	now.BootID = cmp.Or(now.BootID, patch.BootID())
 	return now, nil
 }
 

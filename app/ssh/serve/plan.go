@@ -16,7 +16,7 @@ import (
 	"gyrum.ai/app/ui/text"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/journal"
-	"gyrum.ai/engine/patch/updates"
+	"gyrum.ai/engine/patch"
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/engine/status"
 	"gyrum.ai/internal/drift"
@@ -101,7 +101,7 @@ func (s *Session) statusHasOtherProblems() bool {
 
 // machineIdentity is the same for all logins to one running system. The machine ID would not do: clones share it.
 func machineIdentity() string {
-	boot := updates.BootID()
+	boot := patch.BootID()
 	namespace, err := os.Readlink("/proc/self/ns/pid") // containers may share the boot ID
 	if err != nil || boot == "" {
 		return ""

@@ -16,7 +16,7 @@ import (
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/record/secretdigest"
+	"gyrum.ai/internal/history/withheld"
 )
 
 // wantedSchedule returns the interval for which a request's catalog is planned. A member of a hub has none, because its agent checks it.
@@ -76,7 +76,7 @@ func (s *Session) doWithSchedule(ctx context.Context, runner change.Runner, q ch
 // recordApplied stores the request's catalog for the scheduled check, with the digests of the secrets that the controller has decrypted.
 func (s *Session) recordApplied(ctx context.Context, executed *drift.Report) error {
 	r := s.Request
-	digests := secretdigest.NewRecorder(slices.Sorted(maps.Keys(r.Secrets)))
+	digests := withheld.NewRecorder(slices.Sorted(maps.Keys(r.Secrets)))
 	if len(digests.Withheld) > 0 {
 		if err := s.recordSecretDigests(ctx, digests); err != nil {
 			s.program.Say("warning: the scheduled check cannot compare the secrets: %v", err)
@@ -88,7 +88,7 @@ func (s *Session) recordApplied(ctx context.Context, executed *drift.Report) err
 }
 
 // recordSecretDigests checks the resources with withheld secrets, also those that the apply has left out.
-func (s *Session) recordSecretDigests(ctx context.Context, digests *secretdigest.Set) error {
+func (s *Session) recordSecretDigests(ctx context.Context, digests *withheld.Digests) error {
 	c := s.program.Config()
 	c.SecretDigests = digests
 	e, err := engine.Open(c)

@@ -12,7 +12,7 @@ import (
 	"gyrum.ai/app/rollout/filter"
 	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/record/pending"
+	"gyrum.ai/internal/record/outcome"
 )
 
 // counted are the states in the order in which the first line of gyrum fleet status has them.
@@ -90,7 +90,7 @@ func (s Style) countStates(v *view.Fleet) string {
 		}
 	}
 	if waiting > 0 {
-		counts = append(counts, fmt.Sprintf("%d %s", waiting, pending.State))
+		counts = append(counts, fmt.Sprintf("%d %s", waiting, outcome.PendingUntilBoot))
 	}
 	return strings.Join(counts, ", ")
 }
@@ -126,7 +126,7 @@ func (s Style) fleetHost(h *view.Host, width int, now time.Time, more ...string)
 	}
 	mark := marks[h.State]
 	if s.isPending(h) {
-		mark, about[0] = gNote, pending.State
+		mark, about[0] = gNote, outcome.PendingUntilBoot
 	}
 	if h.Health == view.Degraded && h.State == filter.InSync {
 		mark = glyph{"!", "!", yellow}

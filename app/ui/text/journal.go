@@ -11,7 +11,6 @@ import (
 	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/record/origin"
 )
 
 func timestamp(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05Z") }
@@ -121,7 +120,7 @@ func (s Style) recordedDiff(b *strings.Builder, it drift.Item, diff func(drift.I
 	if it.Result != nil && it.Result.Status != drift.Applied {
 		return
 	}
-	if it.Result != nil && origin.IsEdit(it.Origin) {
+	if it.Result != nil && drift.IsManualEdit(it.Origin) {
 		s.words(b, dim, "", "this overwrote a manual edit")
 	}
 	if diff != nil {

@@ -8,7 +8,6 @@ import (
 	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/record/leftover"
-	"gyrum.ai/internal/record/problem"
 	"gyrum.ai/internal/util/advice"
 )
 
@@ -49,7 +48,7 @@ func (s Style) StillWorks(a leftover.Access, hosts string, command func(name str
 
 	warning := a.Warning(name, onHosts(hosts), command)
 	if a.IsProblem() {
-		return Clean("problem: " + warning + " (id: " + problem.ID(problem.DroppedAccess, a.ID) + ")")
+		return Clean("problem: " + warning + " (id: " + drift.ProblemID(drift.DroppedAccess, a.ID) + ")")
 	}
 	return Clean("note: " + warning)
 }

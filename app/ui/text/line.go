@@ -6,7 +6,6 @@ import (
 	"unicode/utf8"
 
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/record/problem"
 	"gyrum.ai/internal/util/lazy"
 )
 
@@ -199,7 +198,7 @@ func (s Style) warnings(b *strings.Builder, of drift.ResourceRef, warnings []dri
 	for _, w := range warnings {
 		if w.Problem {
 			s.words(b, red, "problem", w.Text)
-			s.words(b, dim, "id", problem.ID(w.Code, of.ID))
+			s.words(b, dim, "id", drift.ProblemID(w.Code, of.ID))
 		} else {
 			s.words(b, yellow, "note", w.Text)
 		}

@@ -9,22 +9,21 @@ import (
 	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/record/manualedit"
-	"gyrum.ai/internal/record/origin"
 	"gyrum.ai/internal/util/advice"
 )
 
 // origin writes where the difference of an item comes from. For the catalog, which is the normal
 // case, it does so only if verbose is set.
 func (s Style) origin(b *strings.Builder, of string, verbose bool) {
-	isNormal := of == origin.New || of == origin.Catalog
+	isNormal := of == drift.OriginNew || of == drift.OriginCatalog
 	if !isNormal || verbose {
-		s.wordsIfAny(b, dim, "", origin.Describe(of))
+		s.wordsIfAny(b, dim, "", drift.DescribeOrigin(of))
 	}
 }
 
 // Edits returns the items whose manual edits an apply would overwrite.
 func Edits(items []drift.Item) []drift.Item {
-	isOther := func(it drift.Item) bool { return !origin.IsEdit(it.Origin) || !WouldExecute(it) }
+	isOther := func(it drift.Item) bool { return !drift.IsManualEdit(it.Origin) || !WouldExecute(it) }
 	return slices.DeleteFunc(slices.Clone(items), isOther)
 }
 
@@ -35,7 +34,7 @@ func cannotKeep(it drift.Item) bool {
 	for _, change := range it.Changes {
 		d.Changes = append(d.Changes, change.What)
 	}
-	return it.Origin != origin.Host || d.Obstacle() != nil
+	return it.Origin != drift.OriginHost || d.Obstacle() != nil
 }
 
 // Overwrites returns the sentences about the manual edits that a plan overwrites, or "" if there
@@ -68,7 +67,7 @@ func fleetEdits(v *view.Fleet) string {
 	var edits []drift.Item
 	var hosts []string
 	for _, c := range v.Changes {
-		if origin.IsEdit(c.Origin) && c.Digest != "" {
+		if drift.IsManualEdit(c.Origin) && c.Digest != "" {
 			edit := []drift.Item{{Resource: c.Resource, Origin: c.Origin}}
 			edits = append(edits, slices.Repeat(edit, len(c.Hosts))...)
 			hosts = append(hosts, c.Hosts...)

@@ -5,26 +5,25 @@ import (
 	"testing"
 
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/record/origin"
 )
 
 func TestDriftIsRecommendedOnlyForEditsThatItKeeps(t *testing.T) {
 	edit := func(typ, declared, from string) drift.Item {
 		return drift.Item{Resource: drift.ResourceRef{Type: typ}, Declared: []byte(declared), Origin: from}
 	}
-	file := edit("file", `{"content":"a"}`, origin.Host)
+	file := edit("file", `{"content":"a"}`, drift.OriginHost)
 	changed := func(typ, field string) drift.Item {
-		it := edit(typ, `{"`+field+`":"a"}`, origin.Host)
+		it := edit(typ, `{"`+field+`":"a"}`, drift.OriginHost)
 		it.Changes = []drift.Change{{What: field}}
 		return it
 	}
-	deleted := edit("user", "{}", origin.Host)
+	deleted := edit("user", "{}", drift.OriginHost)
 	deleted.Reason.Code = "missing"
 
 	for _, kept := range []drift.Item{
 		file,
-		edit("systemd_unit", "{}", origin.Host),
-		edit("file", `{"content":{"secret_ref":"age:a.age"}}`, origin.Host),
+		edit("systemd_unit", "{}", drift.OriginHost),
+		edit("file", `{"content":{"secret_ref":"age:a.age"}}`, drift.OriginHost),
 		changed("user", "password"),
 	} {
 		if got := Overwrites([]drift.Item{kept}, "", "keep"); !strings.HasSuffix(got, "To keep it, run: keep") {
@@ -33,11 +32,11 @@ func TestDriftIsRecommendedOnlyForEditsThatItKeeps(t *testing.T) {
 	}
 
 	for _, refused := range []drift.Item{
-		edit("haproxy_server", "{}", origin.Host),
-		edit("package", "{}", origin.Host),
-		edit("cron_job", "{}", origin.Host),
-		edit("file", "{}", origin.Both),
-		edit("file", `{"state":"absent"}`, origin.Host),
+		edit("haproxy_server", "{}", drift.OriginHost),
+		edit("package", "{}", drift.OriginHost),
+		edit("cron_job", "{}", drift.OriginHost),
+		edit("file", "{}", drift.OriginBoth),
+		edit("file", `{"state":"absent"}`, drift.OriginHost),
 		changed("user", "home"),
 		changed("mysql_user", "password"),
 		deleted,

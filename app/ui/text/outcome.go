@@ -10,7 +10,6 @@ import (
 	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/record/outcome"
-	"gyrum.ai/internal/record/problem"
 	"gyrum.ai/internal/util/lazy"
 )
 
@@ -71,7 +70,7 @@ func RepeatsPlan(it drift.Item) bool {
 // its service. Even a quiet report shows that, because its summary would otherwise claim too much.
 func isWithoutEffect(it drift.Item) bool {
 	return slices.ContainsFunc(warningsOf(it), func(w drift.Reason) bool {
-		return w.Problem || (isWarning(it) && w.Code == problem.MaybeNotLoaded)
+		return w.Problem || (isWarning(it) && w.Code == drift.MaybeNotLoaded)
 	})
 }
 

@@ -11,7 +11,7 @@ import (
 	"gyrum.ai/app/rollout/filter"
 	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/record/pending"
+	"gyrum.ai/internal/record/outcome"
 )
 
 // Step is a change that several hosts share, with the item of each.
@@ -163,7 +163,7 @@ func countWarnings(steps []Step, access map[string]int) (byHost map[string]Warni
 	for _, step := range steps {
 		for i, it := range step.Items {
 			n := CountWarnings(it)
-			if isWarning(it) && it.Reason.Code == pending.Reason { // that one is a state
+			if isWarning(it) && it.Reason.Code == outcome.MountPending { // that one is a state
 				n.Notes--
 			}
 			byHost[step.Hosts[i]] = byHost[step.Hosts[i]].plus(n)

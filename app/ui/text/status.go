@@ -10,11 +10,10 @@ import (
 	"gyrum.ai/app/agent/schedule"
 	"gyrum.ai/app/rollout/ledger"
 	"gyrum.ai/engine/catalog/findings"
-	"gyrum.ai/engine/pause"
 	"gyrum.ai/engine/status"
 	"gyrum.ai/engine/undo"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/record/pending"
+	"gyrum.ai/internal/record/outcome"
 	"gyrum.ai/internal/util/advice"
 )
 
@@ -26,7 +25,7 @@ type Status struct {
 	// Applying describes the apply that runs at present. It is empty if none runs.
 	Applying    string              `json:"applying,omitempty"`
 	Interrupted []drift.Interrupted `json:"interrupted,omitempty"`
-	Paused      *pause.Pause        `json:"paused,omitempty"`
+	Paused      *status.Pause       `json:"paused,omitempty"`
 	Unconfirmed *undo.Pending       `json:"unconfirmed,omitempty"`
 	Updates     *drift.Updates      `json:"updates,omitempty"`
 	// CutRuns has the runs of Interrupted, and the last run if it was interrupted between
@@ -113,7 +112,7 @@ func (s Style) Status(st Status, now time.Time) string {
 		fmt.Fprintf(&b, "%s had no drift, but %s. ", host, s.paint(red, st.Schedule.Problem()))
 	case ofCheck > 0:
 		fmt.Fprintf(&b, "%s has no drift%s. ", host, but)
-	case slices.ContainsFunc(st.Differences, func(d status.Difference) bool { return d.Reason.Code == pending.Reason }):
+	case slices.ContainsFunc(st.Differences, func(d status.Difference) bool { return d.Reason.Code == outcome.MountPending }):
 		fmt.Fprintf(&b, "%s has no drift, but %s. ", host, s.paint(yellow, "a mount is pending until the next boot"))
 	default:
 		fmt.Fprintf(&b, "%s is %s: %s%s%s. ", host, s.paint(green, "in sync"), findings.Count(st.Resources, "resource"), ignored, but)

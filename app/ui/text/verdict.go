@@ -8,7 +8,7 @@ import (
 
 	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/record/pending"
+	"gyrum.ai/internal/record/outcome"
 	"gyrum.ai/internal/util/advice"
 )
 
@@ -195,7 +195,7 @@ func (s Style) counts(executed, after *drift.Report, problems Warnings) (did []s
 		resources := findings.Count(after.Stats.ResourcesChecked-pendingMounts(after), "resource")
 		did = []string{"nothing to do, " + resources + " " + problems.unchanged()}
 	}
-	add(pendingMounts(after), pending.State)
+	add(pendingMounts(after), outcome.PendingUntilBoot)
 	add(len(after.Deferred), "deferred")
 	add(differences(after), "still not as declared")
 	if n := len(after.Broken()); n > 0 && after.Verdict.Result == "worse" {
@@ -238,7 +238,7 @@ func (s Style) broken(b *strings.Builder, after *drift.Report) {
 // pendingMounts counts the mounts of a report that only the next boot brings about.
 func pendingMounts(r *drift.Report) (count int) {
 	for _, it := range r.Items {
-		if it.Reason.Code == pending.Reason {
+		if it.Reason.Code == outcome.MountPending {
 			count++
 		}
 	}

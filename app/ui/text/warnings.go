@@ -5,7 +5,7 @@ import (
 
 	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/record/pending"
+	"gyrum.ai/internal/record/outcome"
 )
 
 // This file counts problems and notes, and chooses the notes that an apply prints.
@@ -64,7 +64,7 @@ func warningsOf(it drift.Item) []drift.Reason {
 }
 
 // unmadeChanges are the codes of the notes which say that an apply does not make a declared change.
-var unmadeChanges = []string{pending.Reason, "once-changed", "answer-unread", "password-unconfirmed", "replica",
+var unmadeChanges = []string{outcome.MountPending, "once-changed", "answer-unread", "password-unconfirmed", "replica",
 	"directory-kept", "still-provided"}
 
 // UnrelatedNotes returns the items of a plan that an apply only counts, by id. They have nothing but

@@ -9,7 +9,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"gyrum.ai/internal/system/cachedir"
 	"gyrum.ai/internal/system/own"
 )
 
@@ -83,7 +82,7 @@ func (c *cached) Evaluate(hosts []Host) [][]Result {
 	}
 	if now := time.Now().Unix(); now-c.pruned.Load() > 3600 {
 		c.pruned.Store(now)
-		cachedir.Prune(c.dir, unused)
+		own.PruneCache(c.dir, unused)
 	}
 	return out
 }
@@ -118,7 +117,7 @@ func (c *cached) load(host string) map[string]Result {
 	if err != nil || json.Unmarshal(raw, &known) != nil {
 		return nil
 	}
-	cachedir.Touch(name)
+	own.TouchCached(name)
 	return known
 }
 

@@ -22,7 +22,6 @@ import (
 	"gyrum.ai/engine/catalog/internal/tree"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/manifest/document"
-	"gyrum.ai/internal/record/alerts"
 )
 
 // The rules that this package adds to those of the manifest reader.
@@ -145,9 +144,9 @@ func Rules() []catalog.Rule {
 				"has this role but lacks memcached still gets that package, and runs it with Debian's defaults. " +
 				"Add the missing role to the host, or delete the package from packages. The hosts that have the " +
 				"role memcached keep the package. This warning changes no exit code."},
-		catalog.Rule{ID: alerts.RuleSilent, Title: "a host with the role notify sends alerts",
+		catalog.Rule{ID: catalog.RuleNoAlerts, Title: "a host with the role notify sends alerts",
 			Doc: "The role only installs a program. A host runs it if catalog.yaml or its record has check_schedule, " +
-				"and notify: " + alerts.Program + ". If the host is meant to send no alerts, or starts the " +
+				"and notify: " + catalog.NotifyProgram + ". If the host is meant to send no alerts, or starts the " +
 				"program in another way, write notify: never. This warning changes no exit code."},
 		catalog.Rule{ID: RuleConverted, Title: "no unconverted Ansible tasks remain",
 			Doc: "gyrum adopt --from-ansible leaves a comment that starts with \"Not converted\" for each task that it cannot translate. A " +

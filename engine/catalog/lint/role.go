@@ -12,8 +12,8 @@ import (
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/catalog/internal/inert"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/format/systemdpath"
-	"gyrum.ai/internal/manifest/implied"
+	"gyrum.ai/internal/format/unitfile"
+	"gyrum.ai/internal/manifest/declares"
 	"gyrum.ai/internal/util/lazy"
 )
 
@@ -66,7 +66,7 @@ func (l *linter) resources(r *catalog.RoleRecord) []*declared {
 	}
 	dirs := map[string]int{} // the first position in the list of each directory that should exist
 	for i, d := range slices.Backward(all) {
-		if d.traits.OwnsA(drift.Directory) && d.present() && implied.KindOf(&r.Resources[i]) != implied.Parent { // most of those exist, such as /etc
+		if d.traits.OwnsA(drift.Directory) && d.present() && declares.ImpliedKind(&r.Resources[i]) != declares.ImpliedParent { // most of those exist, such as /etc
 			dirs[path.Clean(d.Path)] = i
 		}
 	}
@@ -178,7 +178,7 @@ func (l *linter) order(r *catalog.RoleRecord, all []*declared, dirs map[string]i
 func environmentFiles(d *declared, all []*declared) []string {
 	var files []string
 	for _, o := range all {
-		if text, ok := o.Content.(string); ok && o.Path != "" && (systemdpath.Defines(o.Path, d.Name) || o.Path == d.UnitFile) {
+		if text, ok := o.Content.(string); ok && o.Path != "" && (unitfile.Defines(o.Path, d.Name) || o.Path == d.UnitFile) {
 			for _, m := range environment().FindAllStringSubmatch(text, -1) {
 				files = append(files, path.Clean(m[1]))
 			}
@@ -222,7 +222,7 @@ func (l *linter) unitNeeds(r *catalog.RoleRecord, all []*declared, i int) func(*
 
 // defines reports whether a resource is a file that systemd reads for a unit.
 func (d *declared) defines(unit string) bool {
-	return d.traits.OwnsA(drift.File) && systemdpath.Defines(d.Path, unit)
+	return d.traits.OwnsA(drift.File) && unitfile.Defines(d.Path, unit)
 }
 
 // brings reports whether a resource may install a unit. The unit's own file does, and an action that can change

@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"gyrum.ai/internal/format/deb822"
+	"gyrum.ai/internal/format/aptsource"
 )
 
 // derive finds the causes of a transaction in the packages' own fields. apt's solver 3.0 does not print them.
@@ -26,12 +26,12 @@ func (c causes) derive(ctx context.Context, steps transaction, open []target) er
 // addDependencies attributes each package in the output of apt-cache show to the nearest wanted one that needs it.
 func (c causes) addDependencies(records string, wanted []string) {
 	needs, providers := map[string][]string{}, map[string][]string{}
-	for s := range deb822.Stanzas(records) {
+	for s := range aptsource.Stanzas(records) {
 		name := s["package"]
-		for _, provided := range deb822.Names(name, s["provides"]) {
+		for _, provided := range aptsource.PackageNames(name, s["provides"]) {
 			providers[provided] = append(providers[provided], name)
 		}
-		needs[name] = append(needs[name], deb822.Names(s["pre-depends"], s["depends"], s["recommends"])...)
+		needs[name] = append(needs[name], aptsource.PackageNames(s["pre-depends"], s["depends"], s["recommends"])...)
 	}
 	reached := slices.Clone(wanted)
 	for i := 0; i < len(reached); i++ {

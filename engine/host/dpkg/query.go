@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"gyrum.ai/internal/format/deb822"
+	"gyrum.ai/internal/format/aptsource"
 	"gyrum.ai/internal/record/fault"
 	"gyrum.ai/internal/system/pkgdb"
 	"gyrum.ai/internal/util/tool"
@@ -78,8 +78,8 @@ func queryNeeds(ctx context.Context) (map[string][]string, error) {
 		if len(f) != 5 {
 			return nil, fault.New(fault.Unavailable, "dpkg-query printed a line that is not a package record: %.100q", line)
 		}
-		needs[f[0]] = append(needs[f[0]], deb822.Names(f[1:4]...)...)
-		for _, name := range deb822.Names(f[4]) {
+		needs[f[0]] = append(needs[f[0]], aptsource.PackageNames(f[1:4]...)...)
+		for _, name := range aptsource.PackageNames(f[4]) {
 			needs[name] = append(needs[name], f[0])
 		}
 	}
@@ -117,7 +117,7 @@ func parse(out string) ([]*entry, error) {
 		}
 		e := &entry{
 			name: f[0], arch: f[1], want: f[2], flag: f[3], status: f[4], version: f[5],
-			essential: f[6] == "yes" || f[7] == "yes", provides: deb822.Names(f[8]), snapStub: needsSnapd(f[9]),
+			essential: f[6] == "yes" || f[7] == "yes", provides: aptsource.PackageNames(f[8]), snapStub: needsSnapd(f[9]),
 		}
 		entries = append(entries, e)
 	}

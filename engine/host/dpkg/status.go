@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/internal/format/deb822"
+	"gyrum.ai/internal/format/aptsource"
 )
 
 // entry is one package of dpkg's database, for one architecture.
@@ -22,7 +22,7 @@ type entry struct {
 
 // needsSnapd reports whether a Pre-Depends field names snapd, as in the packages whose preinst installs a snap.
 func needsSnapd(preDepends string) bool {
-	return strings.Contains(preDepends, "snapd") && slices.Contains(deb822.Names(preDepends), "snapd")
+	return strings.Contains(preDepends, "snapd") && slices.Contains(aptsource.PackageNames(preDepends), "snapd")
 }
 
 // words has dpkg's third words (dpkg(1)) with the flag ok. The first word does not change their meaning; "hold" there

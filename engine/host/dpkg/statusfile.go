@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"gyrum.ai/internal/format/deb822"
+	"gyrum.ai/internal/format/aptsource"
 )
 
 // readStatus reads the entries from dpkg's status file itself, whose format deb822(5) describes. That takes a fifth of the time that
@@ -68,7 +68,7 @@ func parseStatus(paragraph string) (*entry, bool) {
 		case "Pre-Depends":
 			e.snapStub = e.snapStub || needsSnapd(value)
 		case "Provides":
-			e.provides = append(e.provides, deb822.Names(value)...)
+			e.provides = append(e.provides, aptsource.PackageNames(value)...)
 		}
 	}
 	state, known := words[e.status]

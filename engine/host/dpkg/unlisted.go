@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/internal/format/deb822"
+	"gyrum.ai/internal/format/aptsource"
 	"gyrum.ai/internal/system/fsys"
 )
 
@@ -50,7 +50,7 @@ func seemsListed(source string, lists []string) bool {
 	has := func(dir string) bool {
 		return slices.ContainsFunc(lists, func(name string) bool { return strings.HasPrefix(name, strings.ReplaceAll(dir, "/", "_")) })
 	}
-	for fields := range deb822.Stanzas(source) {
+	for fields := range aptsource.Stanzas(source) {
 		components := strings.Fields(fields["components"])
 		for _, uri := range strings.Fields(fields["uris"]) {
 			_, site, _ := strings.Cut(uri, ":")

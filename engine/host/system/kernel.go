@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"gyrum.ai/engine/host/health"
-	"gyrum.ai/internal/backend/firewall"
+	"gyrum.ai/internal/backend/nftables"
 	"gyrum.ai/internal/record/fault"
 	"gyrum.ai/internal/system/confine"
 	"gyrum.ai/internal/util/tool"
@@ -35,14 +35,14 @@ type firewallAnswer struct {
 	Error   *fault.Error
 }
 
-func (firewallLister) List(ctx context.Context, q firewall.Query) (string, error) {
-	if q.Kind == firewall.Hostname && os.Getenv(frozenHostname) == "" || q.Kind != firewall.Hostname && confine.ReadsFirewall() {
+func (firewallLister) List(ctx context.Context, q nftables.Query) (string, error) {
+	if q.Kind == nftables.QueryHostname && os.Getenv(frozenHostname) == "" || q.Kind != nftables.QueryHostname && confine.ReadsFirewall() {
 		return listFirewall(ctx, q)
 	}
 	ctx, cancel := context.WithTimeout(ctx, firewallTimeout)
 	defer cancel()
 	conn, err := net.DialUnix("unix", nil, &net.UnixAddr{Name: firewallSocket})
-	if err != nil && q.Kind == firewall.Hostname {
+	if err != nil && q.Kind == nftables.QueryHostname {
 		return "", fault.New(fault.Unavailable, "this unit does not see changes of the hostname; start gyrum-firewall.socket, which reports it")
 	}
 	if err != nil {
@@ -61,12 +61,12 @@ func (firewallLister) List(ctx context.Context, q firewall.Query) (string, error
 
 // askListeners lists the listening sockets for the agent, whose unit forbids netlink.
 func askListeners(ctx context.Context) (string, error) {
-	return firewallLister{}.List(ctx, firewall.Query{Kind: firewall.Listeners})
+	return firewallLister{}.List(ctx, nftables.Query{Kind: nftables.QueryListeners})
 }
 
 // ServeFirewall answers one query of a process that may not read the firewall itself.
 func ServeFirewall(ctx context.Context, in io.Reader, out io.Writer) error {
-	var q firewall.Query
+	var q nftables.Query
 	var a firewallAnswer
 	err := json.NewDecoder(io.LimitReader(in, 1024)).Decode(&q)
 	if err == nil {
@@ -78,11 +78,11 @@ func ServeFirewall(ctx context.Context, in io.Reader, out io.Writer) error {
 	return json.NewEncoder(out).Encode(a)
 }
 
-func listFirewall(ctx context.Context, q firewall.Query) (string, error) {
-	if q.Kind == firewall.Listeners {
+func listFirewall(ctx context.Context, q nftables.Query) (string, error) {
+	if q.Kind == nftables.QueryListeners {
 		return health.Listing()
 	}
-	if q.Kind == firewall.Hostname {
+	if q.Kind == nftables.QueryHostname {
 		return os.Hostname()
 	}
 	if q.Argv() == nil {

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/host"
-	"gyrum.ai/internal/format/systemdpath"
+	"gyrum.ai/internal/format/unitfile"
 )
 
 // The states of Freshness.
@@ -159,7 +159,7 @@ func CheckFreshness(p Process, inputs []Input, record *Record) Freshness {
 	if record != nil && record.Invocation == p.Invocation && p.Invocation != "" {
 		mounted := slices.ContainsFunc(inputs, func(in Input) bool { return in.UnitFile && in.Reload })
 		for _, name := range removedInputs(inputs, record) {
-			if mounted && systemdpath.Holds(name) {
+			if mounted && unitfile.Holds(name) {
 				outdated = append(outdated, name)
 			} else {
 				stale = append(stale, name)
@@ -242,7 +242,7 @@ func checkInput(p Process, in Input, record *Record) string {
 		return Unknown
 	case p.SameDefinition || p.knew(in, p.Start):
 		return Fresh
-	case in.UnitFile && systemdpath.Packaged(in.Name):
+	case in.UnitFile && unitfile.Packaged(in.Name):
 		return Fresh // dpkg has systemd read a unit file that it installs, but systemd remembers only its last load
 	}
 	return Unknown
@@ -278,7 +278,7 @@ func (p Process) knew(in Input, at int64) bool {
 func removedInputs(inputs []Input, record *Record) []string {
 	var names []string
 	for name, was := range record.Inputs {
-		if strings.HasPrefix(name, "/") && was != absent && !systemdpath.Control(name) && !slices.ContainsFunc(inputs, func(in Input) bool { return in.Name == name }) {
+		if strings.HasPrefix(name, "/") && was != absent && !unitfile.Control(name) && !slices.ContainsFunc(inputs, func(in Input) bool { return in.Name == name }) {
 			names = append(names, name)
 		}
 	}

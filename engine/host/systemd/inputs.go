@@ -9,7 +9,7 @@ import (
 
 	"gyrum.ai/engine/host"
 	"gyrum.ai/internal/backend/mount"
-	"gyrum.ai/internal/format/systemdpath"
+	"gyrum.ai/internal/format/unitfile"
 	"gyrum.ai/internal/system/pkgdb"
 )
 
@@ -32,14 +32,14 @@ func (u *Units) inputs(ctx context.Context, p Properties, q host.UnitQuery) ([]I
 	same, slice := u.sameMount(p), strings.HasSuffix(p.ID, ".slice")
 	for _, f := range append([]string{p.Fragment}, p.DropIns...) {
 		// systemd applies the limits of a slice when it reads them. A restart would end everything that runs in it.
-		if f != "" && !systemdpath.Control(f) && !slice {
+		if f != "" && !unitfile.Control(f) && !slice {
 			in, err := u.unitFile(p, q, f)
 			in.Reload = same
 			add(in, err)
 		}
 	}
 	for _, f := range q.Definitions {
-		if seen[f] || slice || systemdpath.Control(f) || slices.Contains(systemdpath.Outranked(q.Name, p.Fragment), f) {
+		if seen[f] || slice || unitfile.Control(f) || slices.Contains(unitfile.Outranked(q.Name, p.Fragment), f) {
 			continue
 		}
 		// The manager forgets a file that was removed, although the process still runs with its settings.
@@ -79,12 +79,12 @@ func (u *Units) inputs(ctx context.Context, p Properties, q host.UnitQuery) ([]I
 // unitFile returns an input that is a fragment or a drop-in.
 func (u *Units) unitFile(p Properties, q host.UnitQuery, f string) (Input, error) {
 	in, err := u.file(q, f, f)
-	in.UnitFile, in.Generated = true, systemdpath.Generated(f)
+	in.UnitFile, in.Generated = true, unitfile.Generated(f)
 	if err == nil && in.Generated && p.Source != "" {
 		var source Input
 		source, err = u.file(q, p.Source, p.Source)
 		in.MTime, in.CTime = source.MTime, source.CTime
-		if initScript(p) != "" || systemdpath.Quadlet(p.Source) { // other sources, such as /etc/fstab, define several units
+		if initScript(p) != "" || unitfile.Quadlet(p.Source) { // other sources, such as /etc/fstab, define several units
 			in.Change = source.Change
 		}
 	}

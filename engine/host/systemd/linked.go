@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/internal/format/systemdpath"
 	"gyrum.ai/internal/format/unitfile"
 )
 
@@ -47,7 +46,7 @@ func (w *Writer) disableFiles(ctx context.Context, name string) error {
 }
 
 func isLinked(unit unitfile.Unit) bool {
-	return unit.File != "" && !unit.Masked && !systemdpath.Holds(target(unit.File))
+	return unit.File != "" && !unit.Masked && !unitfile.Holds(target(unit.File))
 }
 
 // enablingLinks returns the dependencies and aliases of a linked unit in aliasDir.

@@ -3,13 +3,13 @@ package systemd
 import (
 	"strings"
 
-	"gyrum.ai/internal/format/systemdpath"
+	"gyrum.ai/internal/format/unitfile"
 	"gyrum.ai/internal/record/fault"
 )
 
 // checkName returns an error if a unit name is invalid.
 func checkName(name string) error {
-	if !systemdpath.IsUnit(name) {
+	if !unitfile.IsUnit(name) {
 		return fault.New(fault.Invalid, "%q is not a unit name: write it whole, with its suffix, such as ssh.service", name)
 	}
 	return nil

@@ -8,8 +8,7 @@ import (
 	"time"
 
 	"gyrum.ai/engine/host"
-	"gyrum.ai/internal/format/quadlet"
-	"gyrum.ai/internal/format/systemdpath"
+	"gyrum.ai/internal/format/unitfile"
 	"gyrum.ai/internal/record/fault"
 )
 
@@ -26,13 +25,13 @@ func (u *Units) quadletState(name string) (string, error) {
 // quadletsOf returns the quadlets that are named after a service.
 func (u *Units) quadletsOf(name string) []string {
 	var all []string
-	for _, dir := range systemdpath.QuadletDirs() {
+	for _, dir := range unitfile.QuadletDirs() {
 		for _, pattern := range []string{"/*", "/*/*"} {
 			found, _ := u.Glob(dir + pattern) // the pattern is valid
 			all = append(all, found...)
 		}
 	}
-	return slices.DeleteFunc(all, func(file string) bool { return !systemdpath.Defines(file, name) })
+	return slices.DeleteFunc(all, func(file string) bool { return !unitfile.Defines(file, name) })
 }
 
 // awaitsGenerator reports whether a unit that the manager does not find has a quadlet that is newer than the last daemon-reload.
@@ -56,7 +55,7 @@ func (u *Units) switchQuadlet(p Properties, verb string) error {
 	return fault.New(fault.Failed, "%s is generated from %s: to disable it, remove the [Install] section there", p.ID, p.Source)
 }
 
-// generated implements quadlet.Read.
+// generated implements unitfile.ReadFile.
 func (u *Units) generated(file string) []byte {
 	if u.Read == nil {
 		return nil
@@ -66,27 +65,27 @@ func (u *Units) generated(file string) []byte {
 }
 
 // imagesOf returns the services of the image quadlets that a unit's quadlet names.
-func (u *Units) imagesOf(p Properties) []quadlet.Service {
-	if !quadlet.RunsContainers(p.Source) {
+func (u *Units) imagesOf(p Properties) []unitfile.QuadletService {
+	if !unitfile.RunsContainers(p.Source) {
 		return nil
 	}
-	service, _ := quadlet.Find(u.generated, p.ID)
+	service, _ := unitfile.FindQuadlet(u.generated, p.ID)
 	return service.Images(u.generated)
 }
 
 // imageInput returns the input that stands for an image quadlet together with its drop-ins.
-func (u *Units) imageInput(q host.UnitQuery, image quadlet.Service) (Input, error) {
-	return u.unitFile(Properties{Source: image.Source}, q, path.Join(quadlet.GeneratedDir, image.Name))
+func (u *Units) imageInput(q host.UnitQuery, image unitfile.QuadletService) (Input, error) {
+	return u.unitFile(Properties{Source: image.Source}, q, path.Join(unitfile.GeneratedDir, image.Name))
 }
 
 // quadletFiles returns the quadlets of a unit's images, and the declared drop-ins of those and of
 // its own.
 func (u *Units) quadletFiles(p Properties, q host.UnitQuery) (files []string) {
-	if !systemdpath.Quadlet(p.Source) || q.Declared == nil {
+	if !unitfile.Quadlet(p.Source) || q.Declared == nil {
 		return nil
 	}
 
-	patterns := quadlet.Service{Source: p.Source}.DropIns()
+	patterns := unitfile.QuadletService{Source: p.Source}.DropIns()
 	for _, image := range u.imagesOf(p) {
 		files = append(files, image.Source)
 		patterns = append(patterns, image.DropIns()...)
@@ -135,7 +134,7 @@ func (w *Writer) pullImages(ctx context.Context, j *job) error {
 // awaitContainers waits for the containers to which systemd passes on the restart of a container.
 // Their starts come after the end of that job.
 func (w *Writer) awaitContainers(ctx context.Context, j *job) {
-	if j.Kind != host.RestartUnit || !quadlet.RunsContainers(j.before.Source) {
+	if j.Kind != host.RestartUnit || !unitfile.RunsContainers(j.before.Source) {
 		return
 	}
 	bounded, cancel := context.WithDeadline(ctx, j.queued.Add(j.bound))
@@ -144,7 +143,7 @@ func (w *Writer) awaitContainers(ctx context.Context, j *job) {
 	for _, name := range w.stopWith(ctx, []string{j.Name}) {
 		for bounded.Err() == nil {
 			p, err := w.units.manager.Properties(ctx, name)
-			if err != nil || p.Job == "" || !quadlet.RunsContainers(p.Source) {
+			if err != nil || p.Job == "" || !unitfile.RunsContainers(p.Source) {
 				break // the final check reports what has come of it
 			}
 			w.sleep(bounded, 100*time.Millisecond)

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/internal/format/systemdpath"
 	"gyrum.ai/internal/format/unitfile"
 )
 
@@ -40,12 +39,12 @@ func (u *Units) settings(p Properties, section, name string) (values []string, o
 // since the unit was enabled; systemd calls it enabled as long as it has any link. More links than the section names are no
 // difference, because somebody can have added them on purpose (systemctl add-wants).
 func (u *Units) lacksLinks(p Properties) bool {
-	if u.Read == nil || p.Fragment == "" || systemdpath.Generated(p.Fragment) {
+	if u.Read == nil || p.Fragment == "" || unitfile.Generated(p.Fragment) {
 		return false
 	}
 	// For this section, systemctl reads no drop-ins of a type of units, of a prefix or of an alias.
 	p.DropIns = slices.DeleteFunc(slices.Clone(p.DropIns), func(file string) bool {
-		return !slices.Contains(systemdpath.Definitions(p.ID), systemdpath.Definition{Name: systemdpath.UnitOf(file)})
+		return !slices.Contains(unitfile.Definitions(p.ID), unitfile.Definition{Name: unitfile.UnitOf(file)})
 	})
 	for setting, linkFor := range links {
 		values, _ := u.settings(p, "Install", setting)
@@ -54,7 +53,7 @@ func (u *Units) lacksLinks(p Properties) bool {
 				_, instance, _ := strings.Cut(strings.TrimSuffix(p.ID, path.Ext(p.ID)), "@")
 				named = before + "@" + instance + "." + after // so systemctl names the alias of an instance
 			}
-			if !systemdpath.IsUnit(named) || named == p.ID { // it has a specifier, such as %i, or needs no link
+			if !unitfile.IsUnit(named) || named == p.ID { // it has a specifier, such as %i, or needs no link
 				continue
 			}
 			// Only the name of the link counts for systemd. What it leads to can have moved, so it is not followed.

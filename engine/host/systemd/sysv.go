@@ -5,7 +5,7 @@ import (
 	"path"
 	"time"
 
-	"gyrum.ai/internal/format/systemdpath"
+	"gyrum.ai/internal/format/unitfile"
 	"gyrum.ai/internal/record/fault"
 	"gyrum.ai/internal/util/tool"
 )
@@ -23,7 +23,7 @@ func initScript(p Properties) string {
 
 // scriptState returns the enable state of an init script. The manager only says that its unit is generated.
 func (u *Units) scriptState(script string) (string, error) {
-	links, err := u.Glob(systemdpath.RunlevelLinks("S", script))
+	links, err := u.Glob(unitfile.RunlevelLinks("S", script))
 	if err != nil || len(links) == 0 {
 		return "disabled", err
 	}
@@ -36,7 +36,7 @@ func (w *Writer) switchScript(ctx context.Context, name, verb string) error {
 	if err != nil {
 		return err
 	}
-	if systemdpath.Quadlet(p.Source) {
+	if unitfile.Quadlet(p.Source) {
 		return w.units.switchQuadlet(p, verb)
 	}
 	script := initScript(p)

@@ -12,7 +12,6 @@ import (
 	"golang.org/x/sys/unix"
 
 	"gyrum.ai/engine/host"
-	"gyrum.ai/internal/format/systemdpath"
 	"gyrum.ai/internal/format/unitfile"
 	"gyrum.ai/internal/record/fault"
 	"gyrum.ai/internal/util/tool"
@@ -66,7 +65,7 @@ func (b *Bus) changedTimers(ctx context.Context) (changed []Properties, err erro
 // hasChangedSince reports whether a unit file was written or removed after a time. One from the
 // future, or one that each load writes again, does not count.
 func hasChangedSince(file string, since int64) bool {
-	if file == "" || systemdpath.Generated(file) {
+	if file == "" || unitfile.Generated(file) {
 		return false
 	}
 

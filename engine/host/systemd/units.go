@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"gyrum.ai/engine/host"
-	"gyrum.ai/internal/format/systemdpath"
+	"gyrum.ai/internal/format/unitfile"
 )
 
 // Units answers questions about the units of a host. It implements host.Units.
@@ -85,7 +85,7 @@ func (u *Units) queryUnit(ctx context.Context, name string) (p Properties, state
 	}
 	if script := initScript(p); state == "generated" && script != "" {
 		state, err = u.scriptState(script)
-	} else if state == "generated" && systemdpath.Quadlet(p.Source) {
+	} else if state == "generated" && unitfile.Quadlet(p.Source) {
 		state, err = u.quadletState(p.ID)
 	}
 	return p, state, err
@@ -181,7 +181,7 @@ func (u *Units) Unit(ctx context.Context, q host.UnitQuery) (host.UnitState, err
 			s.Fragment = link
 		}
 	}
-	s.Outranked = systemdpath.Outranked(q.Name, definingFile(q.Name, s))
+	s.Outranked = unitfile.Outranked(q.Name, definingFile(q.Name, s))
 	if s.UnitFilePresent, err = filePresent(q, p.Fragment, state); err != nil {
 		return host.UnitState{}, err
 	}
@@ -207,9 +207,9 @@ func (u *Units) Unit(ctx context.Context, q host.UnitQuery) (host.UnitState, err
 // The manager overlooks a new directory of drop-ins until its next reload.
 func (u *Units) localDropIns(name string, p Properties) []string {
 	onDisk, _ := u.Glob("/etc/systemd/system/" + strings.ReplaceAll(name, `\`, `\\`) + ".d/[^.]*.conf") // the loaded ones are known anyway
-	all := slices.DeleteFunc(slices.Concat(p.DropIns, onDisk), func(file string) bool { return !systemdpath.Local(file) })
-	if p.LoadState == "loaded" && systemdpath.Local(p.Fragment) && slices.ContainsFunc(systemdpath.Outranked(name, p.Fragment), func(file string) bool {
-		return !systemdpath.Generated(file) && u.exists(file)
+	all := slices.DeleteFunc(slices.Concat(p.DropIns, onDisk), func(file string) bool { return !unitfile.Local(file) })
+	if p.LoadState == "loaded" && unitfile.Local(p.Fragment) && slices.ContainsFunc(unitfile.Outranked(name, p.Fragment), func(file string) bool {
+		return !unitfile.Generated(file) && u.exists(file)
 	}) {
 		all = append(all, p.Fragment)
 	}
@@ -266,7 +266,7 @@ func (u *Units) inspect(ctx context.Context, q host.UnitQuery) (Properties, stri
 			j.names = append(j.names, in.LeadsTo) // another resource can manage that file
 		}
 	}
-	if p.Source != "" && systemdpath.Generated(p.Fragment) {
+	if p.Source != "" && unitfile.Generated(p.Fragment) {
 		j.names = append(j.names, p.Source) // such as /etc/fstab, of which systemd makes the unit's file
 	}
 	j.names = append(j.names, u.quadletFiles(p, q)...)
@@ -311,9 +311,9 @@ func (u *Units) withReload(r *Record, name, invocation string) *Record {
 	merged := Record{r.Invocation, maps.Clone(r.Inputs), map[string]int64{}}
 	maps.Copy(merged.Changes, r.Changes)
 	maps.Copy(merged.Changes, reloaded.Changes)
-	if slices.ContainsFunc(slices.Collect(maps.Keys(reloaded.Inputs)), systemdpath.Holds) {
+	if slices.ContainsFunc(slices.Collect(maps.Keys(reloaded.Inputs)), unitfile.Holds) {
 		// A mount has all its unit files from the reload, and none that it had before.
-		maps.DeleteFunc(merged.Inputs, func(name, _ string) bool { return systemdpath.Holds(name) })
+		maps.DeleteFunc(merged.Inputs, func(name, _ string) bool { return unitfile.Holds(name) })
 	}
 	maps.Copy(merged.Inputs, reloaded.Inputs)
 	return &merged

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"gyrum.ai/internal/effect/readers"
-	"gyrum.ai/internal/format/systemdpath"
+	"gyrum.ai/internal/format/unitfile"
 )
 
 // This file tells what the restart of a unit would cost.
@@ -60,7 +60,7 @@ func (u *Units) SeemsVital(ctx context.Context, unit string) bool {
 		return true
 	}
 
-	runsWorkloads := p.delegates && !systemdpath.Quadlet(p.Source)
+	runsWorkloads := p.delegates && !unitfile.Quadlet(p.Source)
 	makesNetwork := slices.ContainsFunc(p.before, func(later string) bool {
 		return slices.Contains([]string{"network-pre.target", "network.target", "network-online.target"}, later)
 	})

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"gyrum.ai/internal/format/systemdpath"
+	"gyrum.ai/internal/format/unitfile"
 	"gyrum.ai/internal/record/fault"
 )
 
@@ -116,7 +116,7 @@ func (w *Writer) Enable(ctx context.Context, name string) error {
 	// An enabled unit may have links that its [Install] section no longer names. If its own file is a link to another folder, that would
 	// vanish with them.
 	if err == nil && state == "enabled" {
-		if was, err := w.units.manager.Properties(ctx, name); err == nil && systemdpath.Holds(target(was.Fragment)) {
+		if was, err := w.units.manager.Properties(ctx, name); err == nil && unitfile.Holds(target(was.Fragment)) {
 			if err := w.control.DisableFile(ctx, name); err != nil {
 				return err
 			}

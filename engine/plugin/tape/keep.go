@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/manifest/keep"
+	"gyrum.ai/internal/manifest/declares"
 	"gyrum.ai/internal/record/fault"
 	"gyrum.ai/internal/util/canonical"
 )
@@ -20,12 +20,12 @@ func (t *Tape) ambiguousKeeps(rs []drift.Resource) map[string][]byte {
 			continue
 		}
 		for kind, name := range request {
-			exists[kind] = exists[kind] || name == keep.Word && reply[kind].Exists
+			exists[kind] = exists[kind] || name == declares.Keep && reply[kind].Exists
 		}
 	}
 	replies := map[string][]byte{}
 	for i := range rs {
-		if err := keep.Check(&rs[i], func(kind drift.ThingKind) (bool, error) { return exists[kind], nil }); err != nil {
+		if err := declares.CheckKeep(&rs[i], func(kind drift.ThingKind) (bool, error) { return exists[kind], nil }); err != nil {
 			for _, key := range []string{"id", "path"} {
 				request, _ := canonical.Marshal(map[string]string{key: rs[i].Text(key)})
 				replies[string(request)], _ = json.Marshal(map[string]any{"error": map[string]any{"code": fault.Invalid, "text": fault.Of(err).Text}})

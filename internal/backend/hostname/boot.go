@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/internal/record/problem"
+	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/system/livestate"
 	"gyrum.ai/internal/util/lazy"
 )
@@ -19,7 +19,7 @@ func bootWarning(r Host, name string) (code, text string) {
 	inContainer := read("/run/systemd/container") != "" // systemd ignores the command line there
 	for _, word := range cmdline {
 		if other, ok := strings.CutPrefix(word, "systemd.hostname="); ok && other != name && !inContainer {
-			return problem.LostAtBoot, "the kernel command line has " + livestate.Shown(word) +
+			return drift.LostAtBoot, "the kernel command line has " + livestate.Shown(word) +
 				", which takes precedence at boot; remove it there"
 		}
 	}

@@ -13,7 +13,6 @@ import (
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/manifest/declares"
 	"gyrum.ai/internal/record/fault"
-	"gyrum.ai/internal/record/problem"
 	"gyrum.ai/internal/system/files"
 	"gyrum.ai/internal/system/livestate"
 )
@@ -230,7 +229,7 @@ func (s *survey) lookAtDefault() {
 		}
 	}
 	if s.Warning != "" && declares.Writes(s.r.Resources(), "LC_ALL", paths...) {
-		s.WarningCode = problem.Overruled
+		s.WarningCode = drift.Overruled
 	}
 }
 

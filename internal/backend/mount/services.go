@@ -7,7 +7,6 @@ import (
 
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/format/unitfile"
-	"gyrum.ai/internal/record/livekind"
 	"gyrum.ai/internal/system/livestate"
 	"gyrum.ai/internal/util/subpath"
 )
@@ -27,7 +26,7 @@ func ContentsFor(res *drift.Resource, service string) string { return Contents(r
 
 // UnitOfInput returns the mount unit for the name of an input, or "" if the input is no mount.
 func UnitOfInput(name string) string {
-	for _, prefix := range []string{livekind.Mount + ":", contentsPrefix} {
+	for _, prefix := range []string{drift.LiveMount + ":", contentsPrefix} {
 		if at, found := strings.CutPrefix(name, prefix); found && path.IsAbs(at) {
 			return unitName(path.Clean(at))
 		}

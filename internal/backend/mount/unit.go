@@ -7,10 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/internal/format/systemdpath"
+	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/format/unitfile"
 	"gyrum.ai/internal/record/fault"
-	"gyrum.ai/internal/record/problem"
 	"gyrum.ai/internal/system/livestate"
 )
 
@@ -25,7 +24,7 @@ func (p *point) checkUnit() error {
 	}
 	units := livestate.DeclaredUnits(p.r)
 	unit := units.Find(unitName(p.path))
-	folders := systemdpath.Folders()
+	folders := unitfile.Folders()
 	outranksFstab := slices.Contains(folders[:slices.Index(folders, generatorDir)], path.Dir(unit.File))
 	if outranksFstab && (p.boot != nil || !unit.Masked) {
 		p.refuse("%s takes precedence over %s at boot; remove it", unit.File, Fstab)
@@ -83,7 +82,7 @@ func (p *point) checkDependencies(finder *unitfile.Finder, settings unitfile.Set
 	}
 	for _, unit := range units {
 		// Devices have no files, and another entry of this plan may bring a mount.
-		needsFile := systemdpath.IsUnit(unit) && !slices.Contains([]string{".device", ".mount", ".slice", ".scope"}, path.Ext(unit))
+		needsFile := unitfile.IsUnit(unit) && !slices.Contains([]string{".device", ".mount", ".slice", ".scope"}, path.Ext(unit))
 		if !needsFile {
 			continue
 		}
@@ -96,7 +95,7 @@ func (p *point) checkDependencies(finder *unitfile.Finder, settings unitfile.Set
 		case p.BootDiffers:
 			p.MissingUnit = cmp.Or(p.MissingUnit, unit)
 		default:
-			p.defeat(problem.LostAtBoot,
+			p.defeat(drift.LostAtBoot,
 				"it depends on "+unit+", which does not exist, so the next boot cannot mount it; "+
 					"declare that unit, or remove the dependency")
 		}
@@ -126,7 +125,7 @@ func (c *changer) verifyUnit(ctx context.Context) error {
 	if c.w.Undoing() {
 		return nil // the units that the entry needs may come back later in the undo
 	}
-	folders := systemdpath.Folders()
+	folders := unitfile.Folders()
 	at := slices.Index(folders, generatorDir)
 	err := c.w.RunMount(ctx, "sh", "-c", verifyScript, "sh",
 		c.boot.String(), unitName(c.path), strings.Join(folders[:at], ":"), strings.Join(folders[at:], ":"))

@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/record/livekind"
 	"gyrum.ai/internal/util/lazy"
 )
 
@@ -27,7 +26,7 @@ var otherProtocols = strings.Fields("icmp icmpv6 ipv6-icmp udp igmp esp ah sctp 
 
 // Declared returns the table of a resource and the rules that it will have. ok is false for other resources.
 func Declared(res *drift.Resource) (t Table, rules string, ok bool) {
-	if !slices.ContainsFunc(res.Traits().Makes, func(thing drift.Thing) bool { return thing.Kind == livekind.Ruleset }) {
+	if !slices.ContainsFunc(res.Traits().Makes, func(thing drift.Thing) bool { return thing.Kind == drift.LiveRuleset }) {
 		return t, "", false
 	}
 	d, err := tableOf(res)

@@ -8,7 +8,6 @@ import (
 
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/manifest/declares"
-	"gyrum.ai/internal/record/problem"
 )
 
 // inputPolicies returns the policies of the filter chains that a listing has on the input hook.
@@ -63,9 +62,9 @@ func OtherTableWarning(ctx context.Context, r Host, own []Table, accepted []stri
 			switch {
 			case drops && declared != nil:
 				text := "the " + other.String() + " of the role " + declared.Role + effect
-				note = cmp.Or(note, drift.Reason{Code: problem.Overruled, Text: text})
+				note = cmp.Or(note, drift.Reason{Code: drift.Overruled, Text: text})
 			case drops && isOfCatalog:
-				note = cmp.Or(note, drift.Reason{Code: problem.Overruled, Text: "the " + other.String() + effect})
+				note = cmp.Or(note, drift.Reason{Code: drift.Overruled, Text: "the " + other.String() + effect})
 			case drops && !mayBeIntended:
 				text := "the undeclared " + other.String() + effect + ", or remove that table"
 				return drift.Reason{Code: "port-dropped", Text: text}

@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/record/problem"
 )
 
 // withFirewall is a host that has loaded a declared table inet firewall.
@@ -52,7 +51,7 @@ func TestADeclaredTableClosesAPortOfAnother(t *testing.T) {
 		host := withFirewall{rules: chain("input", "drop", usual+c.other), state: c.state}
 		got := otherTableWarning(t.Context(), host, Table{"inet", "app"}, c.own)
 		namesPort := strings.Contains(got.Text, "of the role firewall drops incoming packets for the port 80,")
-		if (got.Code == problem.Overruled) != c.warns || (got.Text != "") != c.warns || (c.warns && !namesPort) {
+		if (got.Code == drift.Overruled) != c.warns || (got.Text != "") != c.warns || (c.warns && !namesPort) {
 			t.Errorf("%+v: the warning is %+v", c, got)
 		}
 	}
@@ -81,7 +80,7 @@ func TestOnlyAPortThatTheHostCertainlyDropsIsAProblem(t *testing.T) {
 		{"ip6", opens, "", "", nil},
 		{"inet", opens, "ip saddr 10.0.0.0/8 accept", "", nil},
 		{"inet", `iif "lo" ` + opens, `iif "lo" accept`, "", nil},
-		{"inet", opens, "", problem.Overruled, []*drift.Resource{conf}},
+		{"inet", opens, "", drift.Overruled, []*drift.Resource{conf}},
 	} {
 		host := besideTable{withFirewall{rules: input("drop", c.other)}, Table{c.family, "other"}, c.resources}
 		got := otherTableWarning(t.Context(), host, Table{"inet", "app"}, input("accept", c.own))

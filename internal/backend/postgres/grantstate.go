@@ -12,7 +12,6 @@ import (
 
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/record/fault"
-	"gyrum.ai/internal/record/livekind"
 	"gyrum.ai/internal/system/livestate"
 )
 
@@ -351,7 +350,7 @@ func ChangeGrant(ctx context.Context, w Writer, res *drift.Resource) error {
 func revokers(r Host, role string) (ids []string) {
 	for _, res := range r.Resources() {
 		for _, made := range res.Traits().Makes {
-			if made.Kind == livekind.DatabaseGrant && res.Text(made.Field) == role && res.Text("state") == "absent" {
+			if made.Kind == drift.LiveDatabaseGrant && res.Text(made.Field) == role && res.Text("state") == "absent" {
 				ids = append(ids, res.ID)
 			}
 		}

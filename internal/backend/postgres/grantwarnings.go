@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/record/problem"
 )
 
 // The reason codes for a grant that certainly is of no use, and for all other differences between
@@ -94,7 +93,7 @@ func (d *DeclaredGrant) shortfall(r Host, res *drift.Resource, p *Privileges) dr
 	case p.Shared: // the members may have what the role lacks
 		why.Code = reasonIndirect
 	case needed != "" && d.hasSibling(r, res, needed):
-		why.Code = problem.Overruled
+		why.Code = drift.Overruled
 	}
 	return why
 }

@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"strings"
 
+	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/manifest/declares"
-	"gyrum.ai/internal/record/problem"
 )
 
 var (
@@ -69,7 +69,7 @@ func (h network) shadowed(key, value string) (code, text string) {
 	text = "on " + which + ", the interface's own value takes precedence; declare " +
 		prefix + strings.ReplaceAll(interfaces[0], ".", "/") + "." + name + " too"
 	if !h.isDefeated(scope, name, want) {
-		return problem.Uncertain, text
+		return drift.Uncertain, text
 	}
 	return "", text + ", and " + prefix + "default." + name + " for new interfaces"
 }

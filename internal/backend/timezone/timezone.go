@@ -13,7 +13,6 @@ import (
 	"gyrum.ai/internal/format/envfile"
 	"gyrum.ai/internal/manifest/declares"
 	"gyrum.ai/internal/record/fault"
-	"gyrum.ai/internal/record/problem"
 	"gyrum.ai/internal/system/fsys"
 	"gyrum.ai/internal/system/livestate"
 )
@@ -117,7 +116,7 @@ func State(_ context.Context, r livestate.Host, res *drift.Resource) (Reply, err
 		}
 	}
 	if reply.Warning != "" && declares.Writes(r.Resources(), "TZ", "/etc/environment") {
-		reply.WarningCode = problem.Overruled
+		reply.WarningCode = drift.Overruled
 	}
 	return reply, nil
 }

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/internal/backend/firewall"
 	"gyrum.ai/internal/backend/nftables"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/record/fault"
@@ -16,7 +15,7 @@ import (
 // Host is what a query needs of engine/host.
 type Host interface {
 	nftables.Host
-	ListFirewall(ctx context.Context, q firewall.Query) (string, error)
+	ListFirewall(ctx context.Context, q nftables.Query) (string, error)
 	SSHPorts(ctx context.Context) []string
 }
 
@@ -51,7 +50,7 @@ type Reply struct {
 const ufwUnit = "ufw.service"
 
 // ipTools is indexed by the address family.
-var ipTools = [2]string{firewall.IPTables, firewall.IP6Tables}
+var ipTools = [2]string{nftables.QueryIPTables, nftables.QueryIP6Tables}
 
 // ufwHost is ufw's declared, saved and loaded state, as one resource sees it.
 type ufwHost struct {
@@ -127,7 +126,7 @@ func readFilterTables(ctx context.Context, r Host, h *ufwHost) error {
 	hasNft, _, _ := r.Tree().Exists(nftables.Program) // ufw was found in the same directory
 	h.dormant = nil
 	for family, tool := range ipTools {
-		dump, err := r.ListFirewall(ctx, firewall.Query{Kind: tool})
+		dump, err := r.ListFirewall(ctx, nftables.Query{Kind: tool})
 		var native string
 		if err == nil && hasNft && strings.Contains(dump, "(nf_tables)") { // iptables does not show the flags of its table
 			native, _, err = r.LoadedRules(ctx, nftables.FilterTables[family])

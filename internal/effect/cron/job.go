@@ -11,10 +11,9 @@ import (
 	"time"
 
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/effect/variables"
+	"gyrum.ai/internal/effect/overrides"
 	"gyrum.ai/internal/format/passwd"
 	"gyrum.ai/internal/manifest/declares"
-	"gyrum.ai/internal/record/problem"
 	"gyrum.ai/internal/system/fetch"
 	"gyrum.ai/internal/system/files"
 	"gyrum.ai/internal/system/fsys"
@@ -137,7 +136,7 @@ func withoutDaemon(h Host) string {
 		case isUnit && res.Text("state") == "started": // its own item has the difference
 			return reasonIgnored
 		case isUnit && declares.KeepsDown(res), isRemoved:
-			return problem.Overruled
+			return drift.Overruled
 		}
 	}
 
@@ -195,7 +194,7 @@ func (j job) obstacle(h Host) string { return cmp.Or(j.programOutsidePath(h), j.
 // searched returns the job's PATH.
 func (j job) searched(h Host) string {
 	searched := DefaultPath
-	if assigned, err := variables.In(h, "/etc/environment"); err == nil { // PAM sets it on Ubuntu
+	if assigned, err := overrides.VariablesIn(h, "/etc/environment"); err == nil { // PAM sets it on Ubuntu
 		searched = cmp.Or(assigned["PATH"], searched)
 	}
 	return cmp.Or(j.searchPath, searched)

@@ -11,7 +11,6 @@ import (
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/format/crontab"
 	"gyrum.ai/internal/manifest/declares"
-	"gyrum.ai/internal/record/problem"
 )
 
 // The codes of the note that a job may not run, and of the problem that it does not.
@@ -76,7 +75,7 @@ func (j job) obstacleInTable(h Host, file string, line crontab.Line) (code, text
 
 	code = reasonBlocked
 	if shadow.Expired(time.Now()) && declaresExpiry(h, user) {
-		code = problem.Overruled
+		code = drift.Overruled
 	}
 	return code, "cron does not run the job, because " + why
 }

@@ -9,7 +9,6 @@ import (
 
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/format/passwd"
-	"gyrum.ai/internal/record/problem"
 	"gyrum.ai/internal/system/livestate"
 	"gyrum.ai/internal/util/canonical"
 	"gyrum.ai/internal/util/tool"
@@ -47,9 +46,9 @@ func (g Groups) Warnings(res *drift.Resource) (all []drift.Reason) {
 
 			const format = "%s still runs as %s without the group %s; run systemctl restart %s"
 			text := fmt.Sprintf(format, unit, user, group, tool.ShellQuote(unit))
-			warning := drift.Reason{Code: problem.Uncertain, Text: text}
+			warning := drift.Reason{Code: drift.Uncertain, Text: text}
 			if isCertain {
-				warning.Code = problem.GroupMissing
+				warning.Code = drift.GroupMissing
 			}
 			all = append(all, warning)
 		}

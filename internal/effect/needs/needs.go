@@ -7,7 +7,7 @@ import (
 
 	"gyrum.ai/internal/backend/locale"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/format/systemdpath"
+	"gyrum.ai/internal/format/unitfile"
 	"gyrum.ai/internal/manifest/declares"
 	"gyrum.ai/internal/system/livestate"
 	"gyrum.ai/internal/system/pkgdb"
@@ -144,7 +144,7 @@ func (v *Survey) requiredBy(s Service) []string {
 }
 
 func (v *Survey) usesPath(s Service, removed string, gone bool) string {
-	if d, _ := systemdpath.DefinitionAt(removed); !gone && s.File == "" && !d.DropIn && systemdpath.Defines(removed, s.Name) {
+	if d, _ := unitfile.DefinitionAt(removed); !gone && s.File == "" && !d.DropIn && unitfile.Defines(removed, s.Name) {
 		return "this is its unit file"
 	}
 	paths := v.requiredBy(s)

@@ -8,7 +8,6 @@ import (
 
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/effect/access"
-	"gyrum.ai/internal/record/problem"
 	"gyrum.ai/internal/system/fsys"
 	"gyrum.ai/internal/system/livestate"
 )
@@ -31,7 +30,7 @@ func (h Host) Warnings(res *drift.Resource, isSet bool) (all []drift.Reason) {
 	add := func(why drift.Reason, err error) {
 		if err != nil {
 			text := "gyrum cannot tell whether the ACL has its effect: " + err.Error()
-			why = drift.Reason{Code: problem.Uncertain, Text: text}
+			why = drift.Reason{Code: drift.Uncertain, Text: text}
 		}
 		if why.Text != "" {
 			all = append(all, why)
@@ -39,7 +38,7 @@ func (h Host) Warnings(res *drift.Resource, isSet bool) (all []drift.Reason) {
 	}
 	if isSet {
 		text, err := h.masked(entries, p)
-		add(drift.Reason{Code: problem.ACLMasked, Text: text}, err)
+		add(drift.Reason{Code: drift.ACLMasked, Text: text}, err)
 	}
 	for _, e := range entries {
 		why, err := h.unreachable(e, p, isSet)
@@ -54,7 +53,7 @@ func (h Host) Warnings(res *drift.Resource, isSet bool) (all []drift.Reason) {
 			add(h.unreachable(e, p+"/.", isSet)) // what inherits the entry is inside
 		}
 	}
-	add(drift.Reason{Code: problem.Overridden, Text: h.narrowGroup(entries, p)}, nil)
+	add(drift.Reason{Code: drift.Overridden, Text: h.narrowGroup(entries, p)}, nil)
 	return all
 }
 
@@ -79,7 +78,7 @@ func (h Host) unreachable(e Entry, p string, isSet bool) (why drift.Reason, err 
 		why.Code = "path-unreachable"
 		remedy := fmt.Sprintf("run setfacl -m %s %s", passage, o.Path)
 		if h.Declares(o.Path) {
-			why.Code = problem.Overruled
+			why.Code = drift.Overruled
 			remedy = fmt.Sprintf("give that directory an acl with %s", passage)
 		}
 		why.Text = fmt.Sprintf("%s has no effect, because %s cannot enter a directory on the way: %s; %s",
@@ -103,10 +102,10 @@ func (h Host) disregarded(e Entry, p string) (why drift.Reason, err error) {
 		return why, err
 	}
 
-	why.Code = problem.Overridden
+	why.Code = drift.Overridden
 	owner := h.Owner(p)
 	if owner != nil && cmp.Or(owner.Text("mode"), "keep") != "keep" {
-		why.Code = problem.Overruled
+		why.Code = drift.Overruled
 	}
 
 	ofOwner := access.Permission(stat.Mode >> 6 & 7)
@@ -115,7 +114,7 @@ func (h Host) disregarded(e Entry, p string) (why drift.Reason, err error) {
 		why.Text = fmt.Sprintf("%s has no effect, because %s owns the path "+
 			"and gets the owner's digit of the mode %04o; remove the entry, or change the mode", e, u.Name, stat.Mode)
 		if e.Grants&^ofOwner&^access.Execute == 0 { // setfacl -R leaves such entries, and the owner lacks nothing
-			why.Code = problem.Uncertain
+			why.Code = drift.Uncertain
 		}
 	case stat.UID != u.UID && stat.Mode&0o070 == 0 && access.Permission(stat.Mode&7)&^e.Grants != 0 &&
 		!slices.Contains(u.GIDs, stat.GID):

@@ -14,7 +14,7 @@ import (
 
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/effect/unitlog"
-	"gyrum.ai/internal/format/systemdpath"
+	"gyrum.ai/internal/format/unitfile"
 	"gyrum.ai/internal/manifest/declares"
 	"gyrum.ai/internal/system/services"
 	"gyrum.ai/internal/util/lazy"
@@ -86,7 +86,7 @@ func namesOf(files []string) fileNames {
 	for _, file := range files {
 		base := path.Base(file)
 		_, isTaken := names[base]
-		if isTaken || path.Ext(base) == "" || systemdpath.IsUnit(base) {
+		if isTaken || path.Ext(base) == "" || unitfile.IsUnit(base) {
 			names[base] = ""
 		} else {
 			names[base] = file
@@ -221,7 +221,7 @@ func (a *Apply) inspect(ctx context.Context, recorded []complaint) (all []compla
 // definitionIn returns a file of the unit with whose name a message of systemd begins.
 func definitionIn(message string, files []string) (mention, bool) {
 	unit, _, _ := strings.Cut(message, ": ")
-	at := slices.IndexFunc(files, func(file string) bool { return systemdpath.IsUnit(unit) && systemdpath.Defines(file, unit) })
+	at := slices.IndexFunc(files, func(file string) bool { return unitfile.IsUnit(unit) && unitfile.Defines(file, unit) })
 	if at < 0 {
 		return mention{}, false
 	}

@@ -14,7 +14,6 @@ import (
 	"gyrum.ai/internal/effect/unitlog"
 	"gyrum.ai/internal/manifest/declares"
 	"gyrum.ai/internal/record/fault"
-	"gyrum.ai/internal/record/problem"
 	"gyrum.ai/internal/record/state"
 )
 
@@ -111,9 +110,9 @@ func (s *Survey) complaintWarnings(ctx context.Context) map[string][]drift.Reaso
 		warning := drift.Reason{Code: reasonComplaint, Text: c.Text}
 		switch c.From {
 		case fromDenial:
-			warning.Code = problem.FileDenied
+			warning.Code = drift.FileDenied
 		case fromSearch:
-			warning.Code = problem.CannotRun
+			warning.Code = drift.CannotRun
 		}
 		if removed := s.absentNeed(c); removed != nil {
 			s.complaints[absenceKey(removed)] = append(s.complaints[absenceKey(removed)], warning)

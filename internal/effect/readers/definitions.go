@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/format/systemdpath"
 	"gyrum.ai/internal/format/unitfile"
 	"gyrum.ai/internal/system/services"
 )
@@ -17,8 +16,8 @@ import (
 // loadsOfDefinition returns the restarts that a change of a unit file or a drop-in needs, and that
 // the catalog does not bring about.
 func (s *Survey) loadsOfDefinition(ctx context.Context, p string) (all []dueLoad) {
-	d, isDefinition := systemdpath.DefinitionAt(p)
-	isOfService := isDefinition && !systemdpath.Quadlet(p) && path.Ext(d.Name) == ".service"
+	d, isDefinition := unitfile.DefinitionAt(p)
+	isOfService := isDefinition && !unitfile.Quadlet(p) && path.Ext(d.Name) == ".service"
 	isForPrefix := strings.HasSuffix(d.Name, "-.service") && !strings.Contains(d.Name, "@")
 	if !isOfService || isForPrefix {
 		return nil

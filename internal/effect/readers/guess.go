@@ -8,7 +8,6 @@ import (
 	"strings"
 	"sync"
 
-	"gyrum.ai/internal/format/systemdpath"
 	"gyrum.ai/internal/format/unitfile"
 	"gyrum.ai/internal/system/pkgdb"
 	"gyrum.ai/internal/util/lazy"
@@ -19,7 +18,7 @@ const localUnits = "/etc/systemd/system/"
 // guessReaders returns the units that probably read a file of which the table knows nothing: those
 // whose command line names it, those of the package that owns its directory, and its namesake.
 func (s *Survey) guessReaders(p string) []string {
-	if systemdpath.Holds(p) {
+	if unitfile.Holds(p) {
 		return nil
 	}
 	units := slices.Concat(s.commandLines()[p], s.unitsOfDirectory(p), s.unitOfDefaults(p), s.unitOfSameName(p))
@@ -129,7 +128,7 @@ func (s *Survey) commandLines() map[string][]string {
 	byPath := map[string][]string{}
 	disk := diskFiles{s.host}
 	for _, file := range slices.Concat(disk.Glob("/etc/systemd/system/*.service"), disk.Glob("/etc/systemd/system/*.service.d/*.conf")) {
-		unit := systemdpath.UnitOf(file)
+		unit := unitfile.UnitOf(file)
 		isAlias := path.Base(disk.Resolve(file)) != path.Base(file)
 		if unit == "" || isAlias {
 			continue

@@ -7,8 +7,7 @@ import (
 	"slices"
 
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/format/quadlet"
-	"gyrum.ai/internal/format/systemdpath"
+	"gyrum.ai/internal/format/unitfile"
 	"gyrum.ai/internal/manifest/declares"
 	"gyrum.ai/internal/system/services"
 )
@@ -127,7 +126,7 @@ func (s *Survey) findStartedUnits() map[string]*drift.Resource {
 // isUnlisted reports whether the catalog leaves a load to gyrum. A unit follows its definition by
 // other rules, and no plan knows which files of a checkout or an archive will change.
 func (s *Survey) isUnlisted(ctx context.Context, d dueLoad) bool {
-	isDefinition := systemdpath.Holds(d.Path) || quadlet.IsDefinition(d.Path)
+	isDefinition := unitfile.Holds(d.Path) || unitfile.IsQuadletDefinition(d.Path)
 	isInTree := s.host.Owner(d.Path) == nil && s.treeAround(d.Path) != nil
 	if d.Setting != "" || isDefinition || isInTree {
 		return false

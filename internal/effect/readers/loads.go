@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/format/systemdpath"
+	"gyrum.ai/internal/format/unitfile"
 	"gyrum.ai/internal/manifest/declares"
 	"gyrum.ai/internal/record/fault"
 	"gyrum.ai/internal/system/services"
@@ -168,7 +168,7 @@ func (s *Survey) isDue(ctx context.Context, d dueLoad) (bool, error) {
 	if d.Setting != "" {
 		return s.isRestartDue(ctx, d)
 	}
-	if systemdpath.Holds(d.Path) && !systemdpath.Quadlet(d.Path) {
+	if unitfile.Holds(d.Path) && !unitfile.Quadlet(d.Path) {
 		return s.hasOldProcess(ctx, d)
 	}
 	if s.awaitsOwnReload(ctx, d) {

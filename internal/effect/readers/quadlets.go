@@ -8,9 +8,7 @@ import (
 	"strings"
 
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/format/quadlet"
-	"gyrum.ai/internal/format/systemdpath"
-	"gyrum.ai/internal/record/problem"
+	"gyrum.ai/internal/format/unitfile"
 	"gyrum.ai/internal/system/services"
 	"gyrum.ai/internal/util/tool"
 )
@@ -18,17 +16,17 @@ import (
 // loadsOfQuadlet returns the containers that nothing restarts for a change of a quadlet, and the
 // volumes and networks that it redefines.
 func (s *Survey) loadsOfQuadlet(ctx context.Context, p string) (all []dueLoad) {
-	if !quadlet.IsDefinition(p) || s.keepsSettings(ctx, p) {
+	if !unitfile.IsQuadletDefinition(p) || s.keepsSettings(ctx, p) {
 		return nil
 	}
 	disk := diskFiles{s.host}
-	isMadeFrom := func(service quadlet.Service) bool {
+	isMadeFrom := func(service unitfile.QuadletService) bool {
 		return service.IsMadeFrom(p) || disk.Resolve(service.Source) == p
 	}
 
 	for _, unit := range s.generatedServices(ctx) {
-		service, _ := quadlet.Find(disk.Read, unit)
-		isDaemon := quadlet.RunsContainers(service.Source) && service.Settings.Last("Service", "Type") != "oneshot"
+		service, _ := unitfile.FindQuadlet(disk.Read, unit)
+		isDaemon := unitfile.RunsContainers(service.Source) && service.Settings.Last("Service", "Type") != "oneshot"
 		isChanged := isDaemon && slices.ContainsFunc(append(service.Images(disk.Read), service), isMadeFrom)
 		switch {
 		case service.Created() != "" && isMadeFrom(service):
@@ -42,7 +40,7 @@ func (s *Survey) loadsOfQuadlet(ctx context.Context, p string) (all []dueLoad) {
 
 // generatedServices returns the services that generators have made, with instances for templates.
 func (s *Survey) generatedServices(ctx context.Context) (units []string) {
-	for _, file := range (diskFiles{s.host}).Glob(quadlet.GeneratedDir + "/*.service") {
+	for _, file := range (diskFiles{s.host}).Glob(unitfile.GeneratedDir + "/*.service") {
 		units = append(units, path.Base(file))
 	}
 	if slices.ContainsFunc(units, isTemplate) {
@@ -63,7 +61,7 @@ func (s *Survey) containersReading(ctx context.Context, p string) []string {
 
 	s.byEnvironment = map[string][]string{}
 	for _, unit := range s.generatedServices(ctx) {
-		service, _ := quadlet.Find(diskFiles{s.host}.Read, unit)
+		service, _ := unitfile.FindQuadlet(diskFiles{s.host}.Read, unit)
 		if service.Settings.Last("Service", "Type") == "oneshot" {
 			continue
 		}
@@ -77,17 +75,17 @@ func (s *Survey) containersReading(ctx context.Context, p string) []string {
 // redefines reports whether a record is that of a volume or a network, which no restart changes. It
 // is marked as guessed, so that it is no problem, and earlier versions ignore it.
 func (s *Survey) redefines(d dueLoad) bool {
-	if !d.Guessed || !quadlet.IsDefinition(d.Path) {
+	if !d.Guessed || !unitfile.IsQuadletDefinition(d.Path) {
 		return false
 	}
-	service, _ := quadlet.Find(diskFiles{s.host}.Read, d.Unit)
+	service, _ := unitfile.FindQuadlet(diskFiles{s.host}.Read, d.Unit)
 	return service.Created() != ""
 }
 
 // hasOldDefinition reports whether a volume or a network was created before its quadlet changed.
 func (s *Survey) hasOldDefinition(d dueLoad) (bool, error) {
 	disk := diskFiles{s.host}
-	service, _ := quadlet.Find(disk.Read, d.Unit)
+	service, _ := unitfile.FindQuadlet(disk.Read, d.Unit)
 	created, _, err := s.host.Tree().Follow(service.Place(disk.Read))
 	return created.Exists && created.MTime < d.At, err
 }
@@ -95,23 +93,23 @@ func (s *Survey) hasOldDefinition(d dueLoad) (bool, error) {
 // warningOf returns the warning for a due load. That of a quadlet depends on what Podman has made
 // of it.
 func (s *Survey) warningOf(d dueLoad) drift.Reason {
-	if systemdpath.Holds(d.Path) && !quadlet.IsDefinition(d.Path) {
+	if unitfile.Holds(d.Path) && !unitfile.IsQuadletDefinition(d.Path) {
 		return s.definitionWarning(d)
 	}
-	isOfContainer := quadlet.IsDefinition(d.Path) && !d.Guessed && !s.followsItsFiles(d.Unit)
+	isOfContainer := unitfile.IsQuadletDefinition(d.Path) && !d.Guessed && !s.followsItsFiles(d.Unit)
 	if !isOfContainer && !s.redefines(d) {
 		return d.warning()
 	}
 
 	disk := diskFiles{s.host}
-	service, isGenerated := quadlet.Find(disk.Read, d.Unit)
+	service, isGenerated := unitfile.FindQuadlet(disk.Read, d.Unit)
 	unit := tool.ShellQuote(d.Unit)
 
 	if s.redefines(d) {
 		kind := strings.TrimPrefix(path.Ext(service.Source), ".")
 		text := fmt.Sprintf("the %s %s keeps its old definition; to recreate it empty, run systemctl stop %s "+
 			"and podman %[1]s rm %[2]s, and start its containers again", kind, service.Created(), unit)
-		return drift.Reason{Code: problem.DataMoved, Text: text}
+		return drift.Reason{Code: drift.DataMoved, Text: text}
 	}
 	if !isGenerated {
 		const text = "%s still runs, although Podman no longer generates it from %s; " +

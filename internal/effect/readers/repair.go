@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/format/systemdpath"
+	"gyrum.ai/internal/format/unitfile"
 	"gyrum.ai/internal/manifest/declares"
 	"gyrum.ai/internal/record/outcome"
 	"gyrum.ai/internal/system/services"
@@ -43,14 +43,14 @@ func (r Refusal) mayInspectionPassAfter(res *drift.Resource) bool {
 	if strings.Contains(r.Text, services.NoUser) {
 		return kind == drift.Package || declares.Script(res) != "" || kind == drift.User && strings.Contains(r.Text, services.NoUser+name)
 	}
-	unit := systemdpath.UnitOf(declares.FilePath(res))
+	unit := unitfile.UnitOf(declares.FilePath(res))
 	return r.Test.Reads(declares.FilePath(res)) || unit != "" && strings.Contains(r.Text, unit)
 }
 
 // LoadedBy reports whether the action of a resource makes the service load its files.
 func (t *Test) LoadedBy(res *drift.Resource) bool {
 	if kind, name := res.Owned(); kind == drift.Unit {
-		isDefined := slices.ContainsFunc(slices.Collect(maps.Keys(t.paths)), func(file string) bool { return systemdpath.Defines(file, name) })
+		isDefined := slices.ContainsFunc(slices.Collect(maps.Keys(t.paths)), func(file string) bool { return unitfile.Defines(file, name) })
 		return (isDefined || t.service.RunsIn(name)) && res.Text("state") != "stopped"
 	}
 	return t.service.Inspection == "" && loadsService(declares.Script(res), t.service.Service)

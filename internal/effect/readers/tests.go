@@ -10,8 +10,8 @@ import (
 
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/format/mounttab"
-	"gyrum.ai/internal/format/systemdpath"
-	"gyrum.ai/internal/history/undorole"
+	"gyrum.ai/internal/format/unitfile"
+	"gyrum.ai/internal/history"
 	"gyrum.ai/internal/manifest/declares"
 	"gyrum.ai/internal/system/fsys"
 	"gyrum.ai/internal/system/services"
@@ -125,7 +125,7 @@ func (s *Survey) skipsTests(ctx context.Context, res *drift.Resource) bool {
 	if res == nil {
 		return isWholeUndo
 	}
-	restores := isWholeUndo && !strings.HasPrefix(res.Role, undorole.Cleanup)
+	restores := isWholeUndo && !strings.HasPrefix(res.Role, history.CleanupRole)
 	optsOut := res.CustomTraits == nil && string(canonical.Members(res.Declared).Get("test_readers")) == "false"
 	return restores || optsOut
 }
@@ -168,7 +168,7 @@ func (s *Survey) instancesOf(ctx context.Context, test *Test) (paths []string) {
 		names = append(names, res.Text("name"))
 	}
 	for _, name := range names {
-		if slices.ContainsFunc(files, func(file string) bool { return systemdpath.Defines(file, name) }) {
+		if slices.ContainsFunc(files, func(file string) bool { return unitfile.Defines(file, name) }) {
 			paths = append(paths, localUnits+name)
 		}
 	}

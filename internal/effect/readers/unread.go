@@ -10,11 +10,9 @@ import (
 
 	"gyrum.ai/internal/backend/sysctl"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/format/systemdpath"
 	"gyrum.ai/internal/format/unitfile"
 	"gyrum.ai/internal/manifest/declares"
 	"gyrum.ai/internal/record/fault"
-	"gyrum.ai/internal/record/problem"
 	"gyrum.ai/internal/system/services"
 )
 
@@ -30,12 +28,12 @@ func (s *Survey) Unread(ctx context.Context, res *drift.Resource, willChange boo
 		return s.unreadSysctlConf(ctx, res, willChange)
 	}
 
-	warning := drift.Reason{Code: problem.SkippedFile, Predicted: willChange}
+	warning := drift.Reason{Code: drift.SkippedFile, Predicted: willChange}
 	switch {
-	case !systemdpath.Holds(file):
+	case !unitfile.Holds(file):
 		warning.Text = s.missedPattern(ctx, res, file)
 	case !willChange: // otherwise the apply may bring the unit
-		warning = drift.Reason{Code: problem.Uncertain, Text: s.missingUnit(file)} // it may be meant to wait
+		warning = drift.Reason{Code: drift.Uncertain, Text: s.missingUnit(file)} // it may be meant to wait
 	}
 	if warning.Text == "" || declares.IsSetAside(file) {
 		return nil
@@ -45,7 +43,7 @@ func (s *Survey) Unread(ctx context.Context, res *drift.Resource, willChange boo
 
 // missingUnit describes a drop-in of a unit that does not exist, and returns "" for any other file.
 func (s *Survey) missingUnit(file string) string {
-	d, isDefinition := systemdpath.DefinitionAt(file)
+	d, isDefinition := unitfile.DefinitionAt(file)
 	kind := path.Ext(d.Name)
 	needsFile := slices.Contains([]string{".service", ".socket", ".target", ".timer", ".path"}, kind) && !strings.HasSuffix(d.Name, "-"+kind)
 	if s.running == nil || !isDefinition || !d.DropIn || !needsFile || s.host.UnitOwner(d.Name) != nil {

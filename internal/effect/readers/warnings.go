@@ -6,10 +6,9 @@ import (
 	"slices"
 
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/format/systemdpath"
+	"gyrum.ai/internal/format/unitfile"
 	"gyrum.ai/internal/manifest/declares"
 	"gyrum.ai/internal/record/fault"
-	"gyrum.ai/internal/record/problem"
 	"gyrum.ai/internal/system/fsys"
 	"gyrum.ai/internal/system/services"
 	"gyrum.ai/internal/util/tool"
@@ -20,13 +19,13 @@ import (
 
 // The reason codes of the warnings.
 const (
-	reasonNotLoaded   = problem.NotLoaded
-	reasonNotCompiled = problem.NotCompiled
+	reasonNotLoaded   = drift.NotLoaded
+	reasonNotCompiled = drift.NotCompiled
 )
 
 // aboutTheHost marks a warning that has no resource of its own.
 func aboutTheHost(warning drift.Reason) drift.Reason {
-	warning.Text = problem.AboutHost + warning.Text
+	warning.Text = drift.AboutHost + warning.Text
 	warning.AboutHost = true
 	return warning
 }
@@ -52,7 +51,7 @@ func (s *Survey) Unloaded(ctx context.Context, res *drift.Resource, willChange b
 			return nil
 		}
 		text := "gyrum cannot tell whether services have loaded their changed files: " + err.Error()
-		return []drift.Reason{{Code: problem.MaybeNotLoaded, Text: text, AboutHost: true}}
+		return []drift.Reason{{Code: drift.MaybeNotLoaded, Text: text, AboutHost: true}}
 	}
 	var warnings []drift.Reason
 	for _, d := range recorded {
@@ -72,11 +71,11 @@ func (s *Survey) Unloaded(ctx context.Context, res *drift.Resource, willChange b
 		switch {
 		case err != nil:
 			text := fmt.Sprintf("gyrum cannot tell whether the change of %s is in effect: %v", d.Path, err)
-			warnings = append(warnings, drift.Reason{Code: problem.MaybeNotLoaded, Text: text})
+			warnings = append(warnings, drift.Reason{Code: drift.MaybeNotLoaded, Text: text})
 		case due && !isBeingLoaded:
 			warning := s.warningOf(d)
 			if d.Guessed {
-				warning.Code = problem.MaybeNotLoaded
+				warning.Code = drift.MaybeNotLoaded
 			}
 			if d.Compiled != "" && s.lacksCompileStep(ctx, d.Path) {
 				warning.Text += ", and declare that command with run_on"
@@ -239,7 +238,7 @@ func (s *Survey) willNotLoad(ctx context.Context, res *drift.Resource, d dueLoad
 	}
 
 	remedy := fmt.Sprintf("add %s to the unit's %s", res.ID, d.Load.Field())
-	needsOnlyUnit := systemdpath.Holds(d.Path) || (d.Load == services.Reload && !declares.Tree(res))
+	needsOnlyUnit := unitfile.Holds(d.Path) || (d.Load == services.Reload && !declares.Tree(res))
 	if needsOnlyUnit && s.startedUnitOf(ctx, d) == nil {
 		remedy = "declare that unit with state: started"
 	}

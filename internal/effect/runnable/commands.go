@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"gyrum.ai/internal/effect/access"
-	"gyrum.ai/internal/format/systemdpath"
 	"gyrum.ai/internal/format/unitfile"
 	"gyrum.ai/internal/system/fsys"
 	"gyrum.ai/internal/system/services"
@@ -160,7 +159,7 @@ func (v *service) checkInputs() {
 	if v.user.UID == 0 || slices.ContainsFunc(v.commands(), mayReadAsRoot) {
 		return
 	}
-	inputs := slices.DeleteFunc(v.host.InputsOf(v.name), func(p string) bool { return systemdpath.Holds(p) || v.isReadBySystemd(p) || v.prepares(p) })
+	inputs := slices.DeleteFunc(v.host.InputsOf(v.name), func(p string) bool { return unitfile.Holds(p) || v.isReadBySystemd(p) || v.prepares(p) })
 	if len(inputs) == 0 {
 		return
 	}

@@ -10,7 +10,6 @@ import (
 
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/effect/access"
-	"gyrum.ai/internal/format/systemdpath"
 	"gyrum.ai/internal/format/unitfile"
 	"gyrum.ai/internal/system/livestate"
 	"gyrum.ai/internal/system/services"
@@ -145,7 +144,7 @@ func (s *Search) serviceOf(name string) string {
 
 // isLocal reports whether a drop-in is the administrator's, and for more than all services alike.
 func isLocal(dropIn string) bool {
-	return systemdpath.Local(dropIn) && systemdpath.UnitOf(dropIn) != ""
+	return unitfile.Local(dropIn) && unitfile.UnitOf(dropIn) != ""
 }
 
 // Obstacles returns those of one service.
@@ -156,7 +155,7 @@ func (s *Search) Obstacles(name string) []Obstacle {
 		return nil
 	}
 	v := &service{Search: s, name: name, settings: settings.Expand(unit.Name), definition: append(slices.Clone(unit.DropIns), unit.File)}
-	v.isPackaged = systemdpath.Packaged(unit.File) && !slices.ContainsFunc(unit.DropIns, isLocal)
+	v.isPackaged = unitfile.Packaged(unit.File) && !slices.ContainsFunc(unit.DropIns, isLocal)
 	if !v.isPackaged {
 		v.checkRequirements()
 	}

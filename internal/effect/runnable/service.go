@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"gyrum.ai/internal/effect/access"
-	"gyrum.ai/internal/format/systemdpath"
 	"gyrum.ai/internal/format/unitfile"
 	"gyrum.ai/internal/system/fsys"
 	"gyrum.ai/internal/util/subpath"
@@ -72,11 +71,11 @@ func (v *service) isMissing(name string) bool {
 
 // checkEnablement finds a service, or its timer, socket or path, that is enabled only for units which do not exist.
 func (v *service) checkEnablement() {
-	mayStartIt := func(wanter string) bool { return systemdpath.IsUnit(wanter) && !v.isMissing(wanter) }
+	mayStartIt := func(wanter string) bool { return unitfile.IsUnit(wanter) && !v.isMissing(wanter) }
 	for _, name := range v.starters[v.name] {
 		wanters := v.wantedBy[name]
 		file := v.find(name).File
-		if len(wanters) == 0 || file == "" || systemdpath.Packaged(file) || slices.ContainsFunc(wanters, mayStartIt) {
+		if len(wanters) == 0 || file == "" || unitfile.Packaged(file) || slices.ContainsFunc(wanters, mayStartIt) {
 			continue
 		}
 		const text = "%s does not start at boot, because it is enabled only for %s, which does not exist; " +

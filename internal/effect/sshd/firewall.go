@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/internal/backend/firewall"
 	"gyrum.ai/internal/backend/nftables"
 	"gyrum.ai/internal/backend/ufw"
 	"gyrum.ai/internal/drift"
@@ -67,7 +66,7 @@ func ChangesFirewallOpaquely(res *drift.Resource) bool {
 // loadedTables returns the rules of the kernel's tables for IPv4. A table that cannot be listed is no reason to refuse a plan.
 func (srv *Server) loadedTables(ctx context.Context) map[nftables.Table]string {
 	tables := map[nftables.Table]string{}
-	names, err := srv.host.ListFirewall(ctx, firewall.Query{Kind: firewall.Tables})
+	names, err := srv.host.ListFirewall(ctx, nftables.Query{Kind: nftables.QueryTables})
 	if err != nil {
 		return tables
 	}

@@ -7,13 +7,12 @@ import (
 
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/format/sshdconfig"
-	"gyrum.ai/internal/record/problem"
 )
 
 // decisive returns the reason that decides about a key. If the catalog itself keeps the key out,
 // nothing else matters. A guess comes last.
 func decisive(all []drift.Reason) drift.Reason {
-	for _, code := range []string{problem.Overruled, problem.KeyIgnored, problem.Uncertain} {
+	for _, code := range []string{drift.Overruled, drift.KeyIgnored, drift.Uncertain} {
 		at := slices.IndexFunc(all, func(why drift.Reason) bool { return why.Code == code })
 		if at >= 0 {
 			return all[at]
@@ -25,9 +24,9 @@ func decisive(all []drift.Reason) drift.Reason {
 // refusal returns the reason for a fact that keeps a key out.
 func refusal(isDeclared bool, fact, remedy string) drift.Reason {
 	if isDeclared {
-		return drift.Reason{Code: problem.Overruled, Text: fact + ", as declared"}
+		return drift.Reason{Code: drift.Overruled, Text: fact + ", as declared"}
 	}
-	return drift.Reason{Code: problem.KeyIgnored, Text: fact + "; " + remedy}
+	return drift.Reason{Code: drift.KeyIgnored, Text: fact + "; " + remedy}
 }
 
 // refusalBy is refusal for a setting of sshd. Its position completes the remedy.
@@ -131,7 +130,7 @@ func (srv *Server) whyUnreadable(f Key) (all []drift.Reason) {
 			needed = 0o044
 			have, want, err := srv.host.WrongLabel(real, s.Kind)
 			if err == nil && want != "" {
-				all = append(all, reason(problem.Uncertain,
+				all = append(all, reason(drift.Uncertain,
 					"sshd may be denied %s, whose SELinux label is %s; run restorecon on it", p, have))
 			}
 		}

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/format/authorizedkeys"
 	"gyrum.ai/internal/format/sshdconfig"
 	"gyrum.ai/internal/record/fault"
 	"gyrum.ai/internal/system/files"
@@ -18,7 +17,7 @@ import (
 // Key is a declared key, and where it belongs.
 type Key struct {
 	User User
-	Line authorizedkeys.Key
+	Line sshdconfig.AuthorizedKey
 	// Path is the file that gets the key. It is empty while the user's home directory is unknown.
 	Path string
 	// Renamed reports that the resource declares the key absent, and another one declares it under another name.
@@ -41,7 +40,7 @@ func (srv *Server) KeyOf(res *drift.Resource) (Key, error) {
 	if err := livestate.Decode(res, &d); err != nil {
 		return Key{}, err
 	}
-	blob := authorizedkeys.Blob(d.Key)
+	blob := sshdconfig.KeyBlob(d.Key)
 	if blob == "" {
 		return Key{}, livestate.Misusef("%s declares no key", res.ID)
 	}
@@ -52,7 +51,7 @@ func (srv *Server) KeyOf(res *drift.Resource) (Key, error) {
 	if err == nil && !u.Exists {
 		u.Home, err = srv.host.HomeOfNew(d.User)
 	}
-	f := Key{User: u, Line: authorizedkeys.New(d.Key), absent: d.State == "absent"}
+	f := Key{User: u, Line: sshdconfig.NewAuthorizedKey(d.Key), absent: d.State == "absent"}
 	f.Renamed = f.absent && srv.wanted()[userKey{d.User, blob}]
 	if err != nil || u.Home == "" {
 		return f, err
@@ -77,7 +76,7 @@ func (srv *Server) wantedKeys() map[userKey]bool {
 			continue
 		}
 		if d.State != "absent" {
-			wanted[userKey{d.User, authorizedkeys.Blob(d.Key)}] = true
+			wanted[userKey{d.User, sshdconfig.KeyBlob(d.Key)}] = true
 		}
 	}
 	return wanted

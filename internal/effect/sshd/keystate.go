@@ -5,9 +5,9 @@ import (
 	"path"
 	"slices"
 
+	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/format/lines"
 	"gyrum.ai/internal/record/fault"
-	"gyrum.ai/internal/record/problem"
 	"gyrum.ai/internal/system/fsys"
 )
 
@@ -49,7 +49,7 @@ func (srv *Server) Inspect(f Key) (KeyState, error) {
 	if !f.absent {
 		reply.Open = srv.openToOthers(f)
 		why := decisive(slices.Concat(srv.whyIgnored(f), srv.whyRefused(f), srv.ignoredByListener(f)))
-		if reply.Open == "" || why.Code != problem.Uncertain {
+		if reply.Open == "" || why.Code != drift.Uncertain {
 			reply.Ignored, reply.Code = why.Text, why.Code
 		}
 		return reply, nil

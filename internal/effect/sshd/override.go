@@ -8,9 +8,8 @@ import (
 
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/format/sshdconfig"
-	"gyrum.ai/internal/format/systemdpath"
+	"gyrum.ai/internal/format/unitfile"
 	"gyrum.ai/internal/manifest/declares"
-	"gyrum.ai/internal/record/problem"
 )
 
 // reasonWidened is the note that sshd admits more than a declared list does.
@@ -33,7 +32,7 @@ func (srv *Server) Override(ctx context.Context, res *drift.Resource) drift.Reas
 	standard := p == sshdconfig.Main || strings.HasPrefix(p, sshdDropIns)
 	switch {
 	case s.err != nil && (read || standard):
-		return reason(problem.Uncertain, "cannot tell whether sshd uses these values: %v", s.err)
+		return reason(drift.Uncertain, "cannot tell whether sshd uses these values: %v", s.err)
 	case !read && standard && s.Skips(p):
 		return unread(p, s.Files[0])
 	case !read:
@@ -63,14 +62,14 @@ func reason(code, format string, args ...any) drift.Reason {
 func unread(p, main string) drift.Reason {
 	const lead = "sshd does not read this file, because no Include line of %s matches it; "
 	if strings.HasPrefix(p, sshdDropIns) && !strings.HasSuffix(p, ".conf") {
-		return reason(problem.Overridden, lead+"give it a name that ends in .conf", main)
+		return reason(drift.Overridden, lead+"give it a name that ends in .conf", main)
 	}
 
 	pattern := p
 	if p != sshdconfig.Main {
 		pattern = p[:strings.LastIndex(p, "/")] + "/*.conf"
 	}
-	return reason(problem.Overridden, lead+"add Include %s at the top of that file and reload sshd", main, pattern)
+	return reason(drift.Overridden, lead+"add Include %s at the top of that file and reload sshd", main, pattern)
 }
 
 // summary joins the reasons of a resource's lines. If some are problems, it omits the others.
@@ -119,28 +118,28 @@ func (srv *Server) overrideOf(
 
 	switch {
 	case d.Rejected():
-		return reason(problem.Overridden, "sshd will not start, because %s is not allowed in the Match block at %s; "+
+		return reason(drift.Overridden, "sshd will not start, because %s is not allowed in the Match block at %s; "+
 			"move it above that line", name, d.Match)
 	case lost && isDeclared(winner.Position):
-		return reason(problem.Overruled, "sshd ignores %s here, because %s sets another value that wins, as declared",
+		return reason(drift.Overruled, "sshd ignores %s here, because %s sets another value that wins, as declared",
 			name, winner.Position)
 	case lost && winner.File == "":
-		return reason(problem.Overridden, "sshd ignores %s here, because its command line sets another value; "+
+		return reason(drift.Overridden, "sshd ignores %s here, because its command line sets another value; "+
 			"remove that option from %s or %s and restart sshd",
 			name, sshdDefaults, sshService)
 	case lost:
-		return reason(problem.Overridden, "sshd ignores %s here, because %s sets another value that wins; "+
+		return reason(drift.Overridden, "sshd ignores %s here, because %s sets another value that wins; "+
 			"remove that line and reload sshd", name, winner.Position)
 	case isRestricted && d.Match.File != d.File && isInDropIn:
-		code := problem.Overridden
+		code := drift.Overridden
 		owner := srv.host.Owner(d.Match.File)
 		if owner != nil && declares.Content(owner) {
-			code = problem.Overruled
+			code = drift.Overruled
 		}
 		return reason(code, "sshd includes this file only for the Match block at %s; "+
 			"move the Include line to the top and reload sshd", d.Match)
 	case isRestricted && d.Match.File == d.File && own[d.Match.Line] == "" && srv.isMeantForAll(res, line):
-		return reason(problem.Overridden, "%s applies only to the Match block at %s; "+
+		return reason(drift.Overridden, "%s applies only to the Match block at %s; "+
 			"move it above the first Match line and reload sshd, or declare it indented if that is intended",
 			name, d.Match)
 	case widened && wider.File != "":
@@ -154,7 +153,7 @@ func (srv *Server) overrideOf(
 func (srv *Server) declaresOptions() bool {
 	return slices.ContainsFunc(srv.host.Resources(), func(res *drift.Resource) bool {
 		p := declares.Path(res)
-		unit, _ := systemdpath.DefinitionAt(p) // any other path has no unit
+		unit, _ := unitfile.DefinitionAt(p) // any other path has no unit
 		if declares.Absent(res) || (p != sshdDefaults && unit.Name != sshService) {
 			return false
 		}

@@ -11,7 +11,7 @@ import (
 	"gyrum.ai/internal/backend/ufw"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/format/sshdconfig"
-	"gyrum.ai/internal/format/systemdpath"
+	"gyrum.ai/internal/format/unitfile"
 	"gyrum.ai/internal/manifest/declares"
 	"gyrum.ai/internal/util/lazy"
 )
@@ -93,7 +93,7 @@ func (srv *Server) ConfiguredBy(ctx context.Context, res *drift.Resource) bool {
 	if !mayConfigure(p) {
 		return false
 	}
-	if d, ok := systemdpath.DefinitionAt(p); ok {
+	if d, ok := unitfile.DefinitionAt(p); ok {
 		return slices.Contains(units, d.Name)
 	}
 	_, read := srv.declaredConfig(ctx).texts[srv.host.RealPath(p)]

@@ -6,7 +6,6 @@ import (
 
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/format/sshdconfig"
-	"gyrum.ai/internal/record/problem"
 )
 
 // otherListeners returns the running sshd processes whose options are not those in ssh.service, such as one behind a wrapper script.
@@ -109,14 +108,14 @@ func (srv *Server) ignoredByListener(f Key) (all []drift.Reason) {
 func (srv *Server) ignoredBy(l sshdconfig.Listener, f Key) []drift.Reason {
 	there, err := srv.keyFileFor(l, f)
 	if err != nil {
-		return []drift.Reason{reason(problem.Uncertain, "gyrum cannot read its configuration")}
+		return []drift.Reason{reason(drift.Uncertain, "gyrum cannot read its configuration")}
 	}
 
 	if there.Path != f.Path {
 		p, err := srv.fileWithKey(f, append(there.shared, there.Path)...)
 		switch {
 		case err != nil:
-			return []drift.Reason{reason(problem.Uncertain, "gyrum cannot read its key files")}
+			return []drift.Reason{reason(drift.Uncertain, "gyrum cannot read its key files")}
 		case p == "":
 			remedy := "restart it, or move the options of a wrapper script into the unit"
 			return []drift.Reason{refusal(false, "it reads "+there.Path, remedy)}

@@ -4,7 +4,7 @@ import (
 	"io/fs"
 	"testing"
 
-	"gyrum.ai/internal/format/authorizedkeys"
+	"gyrum.ai/internal/format/sshdconfig"
 )
 
 const testKey = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA"
@@ -34,7 +34,7 @@ func TestAnUnreadableFileMayHaveTheKey(t *testing.T) {
 		{paths: []string{"/closed", "/with"}, found: "/with"},
 		{paths: []string{"/closed", "/without"}, err: fs.ErrPermission},
 	} {
-		found, err := srv.fileWithKey(Key{Line: authorizedkeys.New(testKey)}, c.paths...)
+		found, err := srv.fileWithKey(Key{Line: sshdconfig.NewAuthorizedKey(testKey)}, c.paths...)
 		if found != c.found || err != c.err {
 			t.Errorf("%v: got %q and %v, want %q and %v", c.paths, found, err, c.found, c.err)
 		}

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/internal/format/deb822"
 	"gyrum.ai/internal/util/lazy"
 )
 
@@ -68,7 +67,7 @@ var (
 // aptRecords reads the format deb822: records of fields, whose values can go on in lines that begin with a space.
 func aptRecords(text string) []Source {
 	var found []Source
-	for fields := range deb822.Stanzas(text) {
+	for fields := range Stanzas(text) {
 		key := strings.Join(strings.Fields(fields["signed-by"]), " ")
 		for _, name := range slices.Sorted(maps.Keys(fields)) {
 			key += aptVerifies().FindString(name + "=")

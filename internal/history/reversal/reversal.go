@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/format/authorizedkeys"
+	"gyrum.ai/internal/format/sshdconfig"
 	"gyrum.ai/internal/system/fsys"
 	"gyrum.ai/internal/system/livestate"
 	"gyrum.ai/internal/util/canonical"
@@ -258,7 +258,7 @@ func Parts(res *drift.Resource) (parts []string) {
 			parts = append(parts, d.Name+"#"+group)
 		}
 	case traits.Checks(drift.ConflictSSHKey):
-		if key := authorizedkeys.Blob(d.Key); key != "" {
+		if key := sshdconfig.KeyBlob(d.Key); key != "" {
 			parts = append(parts, d.User+"#"+key)
 		}
 	}

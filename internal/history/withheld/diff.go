@@ -7,7 +7,6 @@ import (
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/manifest/placeholder"
 	"gyrum.ai/internal/record/manualedit"
-	"gyrum.ai/internal/record/secretdigest"
 	"gyrum.ai/internal/system/secret"
 )
 
@@ -35,7 +34,7 @@ func (s *Secrets) recordSecrets(ctx context.Context, key secret.Key) {
 			}
 		}
 	}
-	s.digests.Lines = secretdigest.NewLines(lines, key.Digest)
+	s.digests.Lines = NewLines(lines, key.Digest)
 }
 
 // hiddenLines returns those lines of a secret that reports hide.
@@ -63,7 +62,7 @@ func (s *Secrets) Recognize(want, have []byte) error {
 		return err
 	}
 	if !hasKey {
-		return secretdigest.ErrNotRecorded
+		return ErrNotRecorded
 	}
 	found, err := digests.Lines.Find(manualedit.NewLines(string(want), string(have)), key.Digest)
 	for _, line := range found {

@@ -15,7 +15,6 @@ import (
 	"gyrum.ai/internal/manifest/declares"
 	"gyrum.ai/internal/manifest/placeholder"
 	"gyrum.ai/internal/record/fault"
-	"gyrum.ai/internal/record/secretdigest"
 	"gyrum.ai/internal/system/files"
 	"gyrum.ai/internal/system/secret"
 )
@@ -33,14 +32,14 @@ type Host interface {
 // Secrets are the withheld secrets of one run.
 type Secrets struct {
 	host    Host
-	digests *secretdigest.Set
+	digests *Digests
 	known   *secret.Known
 	// secretsRecorded is set once recordSecrets has begun.
 	secretsRecorded atomic.Bool
 }
 
 // New returns the withheld secrets of a host. digests is nil if there are none. The values that are found on the host are added to known.
-func New(host Host, digests *secretdigest.Set, known *secret.Known) *Secrets {
+func New(host Host, digests *Digests, known *secret.Known) *Secrets {
 	return &Secrets{host: host, digests: digests, known: known}
 }
 
@@ -191,7 +190,7 @@ func (s *Secrets) recordText(ctx context.Context, p Place, text string) {
 	if err != nil {
 		return
 	}
-	s.digests.Record(p.key(), secretdigest.Text{
+	s.digests.Record(p.key(), DigestedText{
 		Digest:     key.Digest([]byte(text)),
 		Length:     len(text),
 		Premises:   premises,
@@ -200,7 +199,7 @@ func (s *Secrets) recordText(ctx context.Context, p Place, text string) {
 }
 
 // recordedText returns what the last apply recorded for a place, unless that has become meaningless.
-func (s *Secrets) recordedText(ctx context.Context, p Place) (secretdigest.Text, secret.Key, error) {
+func (s *Secrets) recordedText(ctx context.Context, p Place) (DigestedText, secret.Key, error) {
 	recorded, isRecorded := s.digests.Lookup(p.key())
 	key, hasKey, err := s.host.DigestKey()
 	if err != nil {

@@ -8,7 +8,6 @@ import (
 
 	"gyrum.ai/internal/record/fault"
 	"gyrum.ai/internal/system/fsys"
-	"gyrum.ai/internal/system/reserved"
 )
 
 // Fence keeps resources out of gyrum's own folders, by whatever links or mounts a path leads there. A Tree checks it
@@ -24,7 +23,7 @@ type place struct{ real, folder string }
 
 // NewFence returns a fence around gyrum's usual folders and those of this run.
 func (t Tree) NewFence(others ...string) *Fence {
-	f := &Fence{folders: reserved.Folders(others...), inodes: map[[2]uint64]string{}}
+	f := &Fence{folders: ReservedFolders(others...), inodes: map[[2]uint64]string{}}
 	for _, folder := range f.folders {
 		f.places = append(f.places, place{folder, folder})
 		if real, err := t.Resolve(folder); err == nil { // the folder may itself be a symlink
@@ -78,7 +77,7 @@ func (f *Fence) check(p, real, own string) error {
 			own = at.folder + rest
 		}
 	}
-	if folder := reserved.By(own, f.folders); folder != "" {
+	if folder := ReservedBy(own, f.folders); folder != "" {
 		return &fault.Error{Code: fault.UnsafePath, Cause: errFenced, Text: fmt.Sprintf(
 			"%s resolves into gyrum's own directory %s, where no resource may manage anything: choose a path outside", printable(p), folder)}
 	}

@@ -1,9 +1,6 @@
 package livestate
 
-import (
-	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/record/livekind"
-)
+import "gyrum.ai/internal/drift"
 
 // Field returns the declared field that names what a type makes of a kind, or "" if it makes no such thing.
 func Field(traits *drift.Traits, kind drift.ThingKind) string {
@@ -16,9 +13,9 @@ func Field(traits *drift.Traits, kind drift.ThingKind) string {
 }
 
 // IsProject reports whether a resource is a Compose project.
-func IsProject(res *drift.Resource) bool { return Field(res.Traits(), livekind.ComposeProject) != "" }
+func IsProject(res *drift.Resource) bool { return Field(res.Traits(), drift.LiveComposeProject) != "" }
 
 // BorrowsPath reports whether a resource manages only the permissions of its path, which another resource may own.
 func BorrowsPath(res *drift.Resource) bool {
-	return Field(res.Traits(), livekind.Permissions) == "path"
+	return Field(res.Traits(), drift.LivePermissions) == "path"
 }

@@ -15,7 +15,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"gyrum.ai/internal/format/deb822"
+	"gyrum.ai/internal/format/aptsource"
 )
 
 // Dpkg is the Database of dpkg and apt. The zero value is that of this machine. Info overrides the directory of the records.
@@ -68,15 +68,15 @@ func (d Dpkg) inState(state string) (all []Package, err error) {
 	if err != nil && !os.IsNotExist(err) {
 		return nil, fmt.Errorf("apt's list of automatically installed packages cannot be read: %w", err)
 	}
-	for s := range deb822.Stanzas(string(raw)) {
+	for s := range aptsource.Stanzas(string(raw)) {
 		if !strings.HasSuffix(s["status"], " "+state) {
 			continue
 		}
 		p := Package{Name: s["package"], Essential: s["essential"] == "yes", Automatic: automatic[s["package"]+":"+s["architecture"]],
 			Standard: slices.Contains([]string{"required", "important", "standard"}, s["priority"]),
-			Depends:  deb822.Names(s["pre-depends"], s["depends"]), Provides: deb822.Names(s["provides"]), Conffiles: map[string]string{}}
+			Depends:  aptsource.PackageNames(s["pre-depends"], s["depends"]), Provides: aptsource.PackageNames(s["provides"]), Conffiles: map[string]string{}}
 		for relation := range strings.SplitSeq(s["recommends"], ",") {
-			if names := deb822.Names(relation); names != nil {
+			if names := aptsource.PackageNames(relation); names != nil {
 				p.Recommends = append(p.Recommends, names)
 			}
 		}
@@ -103,7 +103,7 @@ func (d Dpkg) inState(state string) (all []Package, err error) {
 func (d Dpkg) Automatic() (map[string]bool, error) {
 	raw, err := os.ReadFile(d.Layout().Marks)
 	automatic := map[string]bool{}
-	for s := range deb822.Stanzas(string(raw)) {
+	for s := range aptsource.Stanzas(string(raw)) {
 		if s["auto-installed"] == "1" {
 			automatic[s["package"]+":"+s["architecture"]], automatic[s["package"]+":all"] = true, true
 		}

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"gyrum.ai/internal/format/deb822"
+	"gyrum.ai/internal/format/aptsource"
 )
 
 // fetchedStamp has the time at which gyrum last fetched all package lists. apt's update-success-stamp is no substitute: its hook also
@@ -35,7 +35,7 @@ func ParseRelease(text string) Release {
 			short.WriteString(line)
 		}
 	}
-	for fields := range deb822.Stanzas(short.String()) {
+	for fields := range aptsource.Stanzas(short.String()) {
 		return fields
 	}
 	return nil

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/internal/record/problem"
+	"gyrum.ai/internal/drift"
 	"gyrum.ai/tools/tests/realhost"
 )
 
@@ -133,10 +133,10 @@ func TestEachProblemSendsAnAlertAndCanBeEnded(t *testing.T) {
 		"group: adm, state: absent}\n- {type: membership, user: app, group: staff}")
 	m.Shell(logIn + " && sudo -l -U ann true")
 	round("4 problems", func(advice map[string]string) {
-		m.mentionsAll(advice[problem.DroppedAccess], "groups: []", "state: absent")
-		m.mentionsAll(advice[problem.GroupRetained], "restart the user's services")
+		m.mentionsAll(advice[drift.DroppedAccess], "groups: []", "state: absent")
+		m.mentionsAll(advice[drift.GroupRetained], "restart the user's services")
 		apply("t has 2 problems", "name: ann", "name: ann, groups: []", "# ssh_key", "- {type: ssh_key, state: absent,")
-		m.Shell(strings.TrimPrefix(advice[problem.GroupMissing], "run "))
+		m.Shell(strings.TrimPrefix(advice[drift.GroupMissing], "run "))
 	})
 	m.prints(logIn+" || sudo -l -U ann true || echo refused", "refused")
 	m.prints(`grep ^Groups /proc/$(systemctl show -P MainPID app)/status | grep -ow -e 4 -e 50`, "50")
@@ -146,15 +146,15 @@ func TestEachProblemSendsAnAlertAndCanBeEnded(t *testing.T) {
 	m.Shell(": >/srv/cert; mount -t tmpfs new /srv/data; echo new >/srv/data/disk")
 	apply("t has 5 problems", `mode: "0644"`, `mode: "0600"`)
 	round("5 problems", func(advice map[string]string) {
-		compile, _, _ := strings.Cut(advice[problem.NotCompiled], ",")
+		compile, _, _ := strings.Cut(advice[drift.NotCompiled], ",")
 		m.Shell(strings.TrimPrefix(compile, "run "))
-		m.Shell(strings.TrimPrefix(advice[problem.NotLoaded], "run "))
+		m.Shell(strings.TrimPrefix(advice[drift.NotLoaded], "run "))
 
-		m.mentionsAll(advice[problem.CertificateLost], "restore")
+		m.mentionsAll(advice[drift.CertificateLost], "restore")
 		m.Shell("cp /srv/pairs/1/cert /srv/cert")
-		m.mentionsAll(advice[problem.DataMoved], "stop the container", "and start it")
+		m.mentionsAll(advice[drift.DataMoved], "stop the container", "and start it")
 		m.Shell("docker start $(docker stop $(docker ps -q))")
-		m.mentionsAll(advice[problem.CannotRun], "correct the mode")
+		m.mentionsAll(advice[drift.CannotRun], "correct the mode")
 		apply("converged", `mode: "0600"`, `mode: "0644"`)
 	})
 	m.prints("postalias -q shop /etc/aliases; docker exec $(docker ps -q) cat /data/disk", "root\nnew")
@@ -164,13 +164,13 @@ func TestEachProblemSendsAnAlertAndCanBeEnded(t *testing.T) {
 	role += "\n" + `- {type: acl, path: /srv/uploads, entries: ["user:ann:rwx"]}` + "\n"
 	apply("t has 1 problem")
 	round("1 problem", func(advice map[string]string) {
-		m.mentionsAll(advice[problem.ACLMasked], `"mask::rwx"`)
+		m.mentionsAll(advice[drift.ACLMasked], `"mask::rwx"`)
 		apply("converged", `"user:ann:rwx"`, `"user:ann:rwx", "mask::rwx"`)
 	})
 	m.Shell("runuser -u ann touch /srv/uploads/own")
 
-	want := []string{problem.ACLMasked, problem.CannotRun, problem.CertificateLost, problem.DroppedAccess,
-		problem.GroupMissing, problem.GroupRetained, problem.NotCompiled, problem.NotLoaded, problem.DataMoved}
+	want := []string{drift.ACLMasked, drift.CannotRun, drift.CertificateLost, drift.DroppedAccess,
+		drift.GroupMissing, drift.GroupRetained, drift.NotCompiled, drift.NotLoaded, drift.DataMoved}
 	if kinds := slices.Sorted(maps.Keys(seen)); !slices.Equal(kinds, want) {
 		t.Errorf("the test has caused %v, want %v", kinds, want)
 	}

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"gyrum.ai/internal/record/problem"
+	"gyrum.ai/internal/drift"
 	"gyrum.ai/tools/tests/realhost"
 )
 
@@ -32,7 +32,7 @@ const applyOverSSH = "gyrum ssh apply --auto-confirm -q --soak 1s"
 func (m *managed) quotedRemedies() []string {
 	advice := ""
 	for _, f := range m.doctorsFindings() {
-		if f.Kind == problem.ACLMasked {
+		if f.Kind == drift.ACLMasked {
 			advice += f.Next
 			m.t.Log(f.What + "; " + f.Next)
 		}
@@ -92,7 +92,7 @@ func (m *managed) endsMaskedEntries() {
 	// What an adopted server limits stays limited.
 	const adopted = " --catalog /root/new --state-dir /root/state --host t"
 	m.Shell("setfacl -m u:ann:rwx /srv/a; chmod 750 /srv/a; gyrum adopt" + adopted + "; grep -r user:ann:rwx /root/new")
-	m.prints("gyrum check -o json"+adopted+" >/run/new && grep -c "+problem.ACLMasked+" /run/new", "0")
+	m.prints("gyrum check -o json"+adopted+" >/run/new && grep -c "+drift.ACLMasked+" /run/new", "0")
 }
 
 func (m *managed) createsRealHomes() {

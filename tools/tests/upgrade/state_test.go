@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"gyrum.ai/app/agent"
-	"gyrum.ai/engine/pause"
 	"gyrum.ai/engine/status"
 	"gyrum.ai/engine/undo"
 	"gyrum.ai/internal/record/state"
@@ -89,7 +88,7 @@ func TestStatusPauseAndPendingUndo(t *testing.T) {
 }
 
 func readStatus(t *testing.T, f *fixture) {
-	if p, err := pause.Read(fsys.System("/"), f.path("srv/out"), time.Time{}); err != nil || p == nil || p.Reason != "maintenance" {
+	if p, err := status.ReadPause(fsys.System("/"), f.path("srv/out"), time.Time{}); err != nil || p == nil || p.Reason != "maintenance" {
 		t.Errorf("pause: %+v, %v", p, err)
 	}
 	p, err := undo.ReadPending(f.path("srv/out"))

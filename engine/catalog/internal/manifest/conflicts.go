@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/manifest/declares"
 	"gyrum.ai/internal/manifest/document"
-	"gyrum.ai/internal/manifest/implied"
 	"gyrum.ai/internal/manifest/schema"
 )
 
@@ -196,7 +196,7 @@ func removedFolders(roles []*Role, r *document.Report) {
 // impossibleHomes finds the users with create_home whose home, or a parent of it, is declared absent or as a regular file.
 func impossibleHomes(roles []*Role, r *document.Report) {
 	eachResource(roles, func(_ *Role, user *Declared) {
-		home := implied.HomeOf(&user.Resource)
+		home := declares.HomeOf(&user.Resource)
 		if home == "" {
 			return
 		}

@@ -9,8 +9,8 @@ import (
 
 	"gyrum.ai/engine/catalog/internal/tree"
 	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/manifest/declares"
 	"gyrum.ai/internal/manifest/document"
-	"gyrum.ai/internal/manifest/keep"
 	"gyrum.ai/internal/manifest/schema"
 	"gyrum.ai/internal/manifest/validate"
 	"gyrum.ai/internal/system/livestate"
@@ -239,7 +239,7 @@ func (d *decoder) decode(res *Declared, def *schema.Alt, key string) {
 	for _, f := range def.ByName() {
 		v := n.Get(f.Name)
 		switch {
-		case (v == nil && others || v != nil && v.Text == keep.Word && allowsKeep(def)) && slices.Contains([]string{"mode", "owner", "group"}, f.Name):
+		case (v == nil && others || v != nil && v.Text == declares.Keep && allowsKeep(def)) && slices.Contains([]string{"mode", "owner", "group"}, f.Name):
 		case f.Name == "content" && split:
 			view = appendField(view, "content", content)
 			switch {

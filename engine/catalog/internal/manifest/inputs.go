@@ -16,7 +16,6 @@ import (
 	"gyrum.ai/internal/manifest/declares"
 	"gyrum.ai/internal/manifest/document"
 	"gyrum.ai/internal/manifest/schema"
-	"gyrum.ai/internal/record/livekind"
 	"gyrum.ai/internal/util/canonical"
 )
 
@@ -76,7 +75,7 @@ func ExpandInputs(resources []drift.Resource) {
 	}
 }
 
-func isMount(id string) bool { return strings.HasPrefix(id, livekind.Mount+":") }
+func isMount(id string) bool { return strings.HasPrefix(id, drift.LiveMount+":") }
 
 // coveredMounts returns those inputs of a resource that only a pattern for files stands for, although they are no files: mounts, and
 // other state at a path, such as an ACL.

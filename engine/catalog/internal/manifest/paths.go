@@ -11,7 +11,7 @@ import (
 	"gyrum.ai/internal/manifest/document"
 	"gyrum.ai/internal/manifest/schema"
 	"gyrum.ai/internal/manifest/validate"
-	"gyrum.ai/internal/system/reserved"
+	"gyrum.ai/internal/system/files"
 )
 
 // places checks every path that a resource names, in whatever field. None may lead into gyrum's own folders. What the
@@ -40,7 +40,7 @@ func (d *decoder) places(res *Declared, at string) {
 				d.At(n, document.RuleValue, at+".path", "the kernel makes the files below /proc and /sys, and none of them can be replaced",
 					"use the type sysctl for kernel parameters, and a file in /etc/tmpfiles.d for /sys")
 			}
-			if p == reserved.Config && name == "path" && !isRoots(res.Node) {
+			if p == files.ConfigDir && name == "path" && !isRoots(res.Node) {
 				d.At(n, "R7", at+".path", "whoever can write to "+p+" can run programs as root", "leave it to root, with mode 0755 or less")
 			}
 			part := res.Traits().Shared && strings.HasPrefix(res.ID, res.Type+":"+p+"#")
@@ -63,7 +63,7 @@ func (d *decoder) places(res *Declared, at string) {
 
 // CheckPlaces reports the paths of a well-formed resource that no catalog may name.
 func CheckPlaces(c *validate.Checker, n *document.Node, of *schema.Type) {
-	d := decoder{Checker: c, catalog: &Loader{Reserved: reserved.Folders()}}
+	d := decoder{Checker: c, catalog: &Loader{Reserved: files.ReservedFolders()}}
 	res := Declared{Node: n, Schema: of}
 	res.Type = n.Str("type")
 	d.Base = "resources[0]"
@@ -87,8 +87,8 @@ func isRoots(n *document.Node) bool {
 
 // reserved reports a path that lies in one of gyrum's own folders.
 func (d *decoder) reserved(n *document.Node, p, at string) {
-	folder, keeps := reserved.By(p, d.catalog.Reserved), "its state and its cache"
-	if folder == reserved.Config {
+	folder, keeps := files.ReservedBy(p, d.catalog.Reserved), "its state and its cache"
+	if folder == files.ConfigDir {
 		keeps = "its secrets"
 	}
 	if folder != "" {

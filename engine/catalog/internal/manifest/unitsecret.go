@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/format/systemdpath"
+	"gyrum.ai/internal/format/unitfile"
 	"gyrum.ai/internal/manifest/placeholder"
 )
 
@@ -17,7 +17,7 @@ func (d *Declared) unitSecret() (Pitfall, bool) {
 	}
 	// Elsewhere, a file with the name of a unit may be linked into systemd's directories, or belong to another program.
 	certain := readBySystemd(d.Path)
-	if !certain && !systemdpath.IsUnit(path.Base(d.Path)) {
+	if !certain && !unitfile.IsUnit(path.Base(d.Path)) {
 		return Pitfall{}, false
 	}
 	p := Pitfall{Of: d, Rule: RuleUnitSecret, Hint: `write the secret into an env with mode "0600", and name that file in EnvironmentFile=`}
@@ -43,13 +43,13 @@ func readBySystemd(file string) bool {
 		return false
 	}
 	if strings.Contains(file, "/containers/systemd/") {
-		return systemdpath.QuadletName(file)
+		return unitfile.QuadletName(file)
 	}
 	name := path.Base(file)
 	if of, dropIn := strings.CutSuffix(path.Base(path.Dir(file)), ".d"); dropIn && path.Ext(name) == ".conf" {
 		name = of
 	}
-	return systemdpath.IsUnit(name) || slices.Contains([]string{"service", "socket", "mount", "system.conf", "user.conf"}, name)
+	return unitfile.IsUnit(name) || slices.Contains([]string{"service", "socket", "mount", "system.conf", "user.conf"}, name)
 }
 
 // keysWithSecrets returns the keys whose values have a placeholder, if the resource's text has systemd's syntax (systemd.syntax(7)).
