@@ -17,7 +17,7 @@ func (e *Engine) answerWarnings(ctx context.Context, s *plan.Step) []drift.Reaso
 		text := owner + " was configured with another answer, so this one has no effect; run dpkg-reconfigure " +
 			owner + ", and if that resets the answer, replace this resource with the package's configuration files"
 		return []drift.Reason{{Code: "answer-unread", Text: text}}
-	case isInSync(s) && e.hasRotatedAnswer(ctx, &s.Resource) && string(plan.OrNull(s.Observation.Observed)) == "null":
+	case s.IsInSync() && e.hasRotatedAnswer(ctx, &s.Resource) && string(plan.OrNull(s.Observation.Observed)) == "null":
 		const text = "the secret has changed, but the service still has the password with which it was installed; " +
 			"change that with the service's own tools, because an apply only ends this note"
 		return []drift.Reason{{Code: "password-unconfirmed", Text: text}}

@@ -29,7 +29,7 @@ func (e *Engine) Apply(ctx context.Context, o ApplyOptions) (*apply.Result, erro
 	if e.tape != nil {
 		return nil, errors.New("a tape can be checked, but not changed")
 	}
-	ctx = unitlog.WithUndone(ctx, e.undoneSince)
+	ctx = unitlog.WithUndone(ctx, e.Judge().UndoneSince)
 	writing := e.machine.Writing()
 	var writer *host.Writer
 	options := &apply.Options{
@@ -52,7 +52,7 @@ func (e *Engine) Apply(ctx context.Context, o ApplyOptions) (*apply.Result, erro
 	}
 	options.Origin.Catalog = cmp.Or(options.Origin.Catalog, e.catalog.ID())
 	if o.KeepsLastWayIn {
-		options.LocksOut = e.isLockedOutAfter
+		options.LocksOut = e.Judge().IsLockedOutAfter
 	}
 	e.addSteps(ctx, options)
 	if e.patch != nil {

@@ -12,7 +12,7 @@ import (
 // addSteps lists, in their order, the steps that accompany the actions of an apply. A step that does not concern this apply does nothing.
 // All of them run while the host is locked. The caller's Ended follows the last one.
 func (e *Engine) addSteps(ctx context.Context, o *apply.Options) {
-	judge := e.newJudge(o)
+	verdict := e.Judge().Follow(o)
 	keeper := e.newBaselineKeeper(o)
 	callers := o.Begun
 	work := context.WithoutCancel(ctx)
@@ -21,7 +21,7 @@ func (e *Engine) addSteps(ctx context.Context, o *apply.Options) {
 		if err := e.beginPatch(); err != nil {
 			return err
 		}
-		judge.observeBefore(work, plan)
+		verdict.ObserveBefore(work, plan)
 		if callers != nil { // in gyrum, the guard against lock-outs
 			if err := callers(run, plan); err != nil {
 				return err
@@ -35,14 +35,14 @@ func (e *Engine) addSteps(ctx context.Context, o *apply.Options) {
 	}
 	look := o.NewObserver
 	o.NewObserver = func(ctx context.Context) plan.Observer {
-		judge.letProjectsSettle(ctx)
+		verdict.LetProjectsSettle(ctx)
 		return look(ctx)
 	}
 	o.Verify = func(after *drift.Report) error {
 		unhealthy := e.endPatch(ctx, after)
 		recorded := make(chan error)
 		go func() { recorded <- keeper.end(work, after) }() // while the judge waits for systemd
-		worse := judge.compare(ctx, after)
+		worse := verdict.Compare(ctx, after)
 		e.logError(<-recorded)
 		return errors.Join(unhealthy, worse, e.noteProjectsDown(ctx, after))
 	}

@@ -12,6 +12,7 @@ import (
 	"gyrum.ai/engine/baseline"
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/manifest/declares"
 	"gyrum.ai/internal/system/files"
 )
 
@@ -24,7 +25,7 @@ func (e *Engine) secretsOf(ctx context.Context, r *drift.Resource) *baseline.Sec
 func (e *Engine) recordsOf(ctx context.Context, checked []*plan.Step) map[string]baseline.Record {
 	records := map[string]baseline.Record{}
 	for _, s := range checked {
-		if isInSync(s) && hasState(&s.Resource) {
+		if s.IsInSync() && hasState(&s.Resource) {
 			records[s.Resource.ID] = baseline.NewRecord(&s.Resource, plan.OrNull(s.Observation.Observed), e.secretsOf(ctx, &s.Resource))
 		}
 	}
@@ -194,14 +195,14 @@ func (e *Engine) isAsLastDeclared(id string, written json.RawMessage) bool {
 	}
 
 	look := e.observeEarlier(context.Background(), []drift.Resource{last})[0]
-	return look.isKnown() && isMatch(look.decision)
+	return look.isKnown() && look.decision.IsMatch()
 }
 
 // wholePathOf returns the path of a directory, a symlink, or a file whose whole content a resource
 // declares. It returns "" for any other resource.
 func wholePathOf(r *drift.Resource) string {
 	kind, name := r.Owned()
-	isWhole := declaresContent(r) || r.LinkTarget() != "" || r.Traits().Render == drift.RenderDirectory
+	isWhole := declares.WholeContent(r) || r.LinkTarget() != "" || r.Traits().Render == drift.RenderDirectory
 	if !kind.IsPath() || !isWhole || r.Text("state") == "absent" {
 		return ""
 	}
@@ -221,7 +222,7 @@ func (k *baselineKeeper) updateAdopted() error {
 	return baseline.UpdateAdopted(e.machine.Writing().FS, e.StateDir(), func(a *baseline.Adopted) {
 		a.Host = e.target.Host // an apply can rename the host
 		for _, s := range k.checked {
-			if _, adopted := a.Things[s.Resource.ID]; !adopted || !isInSync(s) {
+			if _, adopted := a.Things[s.Resource.ID]; !adopted || !s.IsInSync() {
 				continue
 			}
 			if thing, remains := baseline.ThingOf(&s.Resource); remains {

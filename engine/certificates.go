@@ -11,6 +11,7 @@ import (
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/format/certfile"
+	"gyrum.ai/internal/manifest/declares"
 	"gyrum.ai/internal/system/files"
 )
 
@@ -25,7 +26,7 @@ func (e *Engine) guardCertificates(ctx context.Context, actions map[string]drift
 	replaced := map[string][]string{} // by certfile.Pair
 	for _, id := range slices.Sorted(maps.Keys(actions)) {
 		r, _ := e.Resource(id)
-		if actions[id] == drift.Write && declaresContent(&r) {
+		if actions[id] == drift.Write && declares.WholeContent(&r) {
 			pair := certfile.Pair(e.smallFile(r.Text("path")))
 			replaced[pair] = append(replaced[pair], id)
 		}
@@ -37,7 +38,7 @@ func (e *Engine) guardCertificates(ctx context.Context, actions map[string]drift
 
 	for i := range e.target.Resources {
 		r := &e.target.Resources[i]
-		if !declaresContent(r) {
+		if !declares.WholeContent(r) {
 			continue
 		}
 		raw := e.smallFile(r.Text("path"))
@@ -65,7 +66,7 @@ func (e *Engine) mayDeclareExpired(ctx context.Context) bool {
 	for i := range e.target.Resources {
 		r := &e.target.Resources[i]
 		_, isSecret := r.Secrets["content"]
-		if declaresContent(r) && (isSecret || e.expiredCertificate(ctx, r) != nil) {
+		if declares.WholeContent(r) && (isSecret || e.expiredCertificate(ctx, r) != nil) {
 			return true
 		}
 	}

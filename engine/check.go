@@ -169,7 +169,7 @@ func (e *Engine) planOptions(ctx context.Context, o CheckOptions) plan.Options {
 	if !e.config.Image {
 		options.Remark = func(s *plan.Step) string { return e.loaderNote(ctx, s) }
 		options.LastLogins = undo.Applied{Machine: e.config.Machine}.LastLogins
-		options.LastWayIn = e.lastWayIn
+		options.LastWayIn = e.Judge().LastWayIn
 	}
 	options.Unremovable = e.reader.Unremovable
 	if !e.config.Partial { // an undo restores the modes that the host had
@@ -186,7 +186,7 @@ func (e *Engine) planOptions(ctx context.Context, o CheckOptions) plan.Options {
 
 // guard is plan.Options.Guard for the catalog of a host.
 func (e *Engine) guard(ctx context.Context, actions map[string]drift.Verb) ([]string, string) {
-	lockouts, whyLockout := e.guardSSH(ctx, actions)
+	lockouts, whyLockout := e.Judge().GuardSSH(ctx, actions)
 	certificates, whyCertificate := e.guardCertificates(ctx, actions)
 	return append(lockouts, certificates...), plan.JoinNotes(whyLockout, whyCertificate)
 }

@@ -28,7 +28,7 @@ func (e *Engine) guardExposure(o *plan.Options) {
 	otherWarnings := o.Warnings
 	o.Warnings = func(s *plan.Step) []drift.Reason {
 		warnings := otherWarnings(s)
-		if !isInSync(s) {
+		if !s.IsInSync() {
 			return warnings
 		}
 

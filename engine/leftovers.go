@@ -230,7 +230,7 @@ func (l look) effect() effect {
 		return mayWork
 	case l.decision != nil && l.decision.Reason.Code == drift.GroupRetained:
 		return isRetained
-	case isMatch(l.decision) || l.decision.Reason.Code == "program-missing":
+	case l.decision.IsMatch() || l.decision.Reason.Code == "program-missing":
 		return isGone
 	case l.Resource.Traits().OwnsA(drift.Unit) && !drift.IsRunning(l.Observation.Observed):
 		return isGone

@@ -7,8 +7,10 @@ import (
 	"sync"
 
 	"gyrum.ai/engine/host"
+	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/undo"
 	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/manifest/declares"
 	"gyrum.ai/internal/system/machine"
 )
 
@@ -62,7 +64,7 @@ func (e *Engine) namesOf(resources []drift.Resource) map[string]share {
 			if r.Traits().Shared {
 				managed[key(kind, name)] = isPart
 			}
-			if declaresContent(&r) {
+			if declares.WholeContent(&r) {
 				managed[key("", "the content of "+key(kind, name))] = isWhole
 			}
 		}
@@ -84,11 +86,6 @@ func (e *Engine) namesOf(resources []drift.Resource) map[string]share {
 		}
 	}
 	return managed
-}
-
-// declaresContent reports whether a resource keeps the whole content of a file as it is declared.
-func declaresContent(r *drift.Resource) bool {
-	return (r.Content != nil || r.Field("content") != nil || r.Field("vars") != nil) && !r.Enables("once")
 }
 
 // Applied returns the index of what applies have left on this machine.
@@ -113,38 +110,11 @@ func (e *Engine) Lost(ctx context.Context, plan *drift.Report) []string {
 	return undo.ExplainRotations(lost, plan.Items)
 }
 
-// DeclaredPaths returns the paths that the host's resources manage.
-func (e *Engine) DeclaredPaths() []string {
-	var paths []string
-	for _, r := range e.target.Resources {
-		if kind, name := r.Owned(); kind.IsPath() {
-			paths = append(paths, name)
-		}
+// UndoRisks returns undo.Applied.Risks for the undo of a run, whose catalog the engine has.
+func (e *Engine) UndoRisks(ctx context.Context, log *journal.Log) ([]string, error) {
+	plan, err := e.Check(ctx, CheckOptions{})
+	if err != nil {
+		return nil, err
 	}
-	return paths
-}
-
-// madePaths returns the paths that come into being with the host's resources although these do not manage them, such as what a command
-// creates.
-func (e *Engine) madePaths() []string {
-	var paths []string
-	for _, r := range e.target.Resources {
-		for _, made := range r.Traits().Makes { // few types have any
-			if p := r.Text(made.Field); p != "" && made.Kind.IsPath() {
-				paths = append(paths, p)
-			}
-		}
-	}
-	return paths
-}
-
-// Units returns the names of the units that the host's resources manage.
-func (e *Engine) Units() []string {
-	var units []string
-	for _, r := range e.target.Resources {
-		if kind, name := r.Owned(); kind == drift.Unit && name != "" {
-			units = append(units, name)
-		}
-	}
-	return units
+	return e.Applied().Risks(log, plan, e.machine.Reading().Packages), nil
 }

@@ -55,7 +55,7 @@ func (e *Engine) originsOfCheck(ctx context.Context, prior plan.PriorState, chec
 func (e *Engine) rememberSeen(ctx context.Context, lastRun string, checked []*plan.Step) {
 	parts := []string{e.target.Catalog.Digest, lastRun}
 	for _, s := range checked {
-		if isInSync(s) {
+		if s.IsInSync() {
 			parts = append(parts, s.Resource.ID)
 		}
 	}
@@ -86,15 +86,6 @@ func (e *Engine) rememberSeen(ctx context.Context, lastRun string, checked []*pl
 func (e *Engine) declares(id string) bool {
 	_, found := e.Resource(id)
 	return found
-}
-
-// isInSync reports whether the host matches the declaration of a step, whatever other steps will change.
-func isInSync(s *plan.Step) bool {
-	return s.Observation.Unobservable == nil && isMatch(s.Decision)
-}
-
-func isMatch(d *drift.Decision) bool {
-	return d == nil || d.Verb == drift.Noop && d.Severity == drift.SeverityWarn
 }
 
 // hasState reports whether a resource describes a state that somebody could edit. A command does not.
@@ -378,7 +369,7 @@ func matchType(ctx context.Context, observer plan.Observer, typ string, resource
 	matches := map[string]bool{}
 	for i, d := range decisions {
 		if d == nil || d.Blocked == "" {
-			matches[inputs[i].Resource.ID] = isMatch(d)
+			matches[inputs[i].Resource.ID] = d.IsMatch()
 		}
 	}
 	return matches

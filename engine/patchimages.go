@@ -32,7 +32,7 @@ func (e *Engine) planImages(ctx context.Context, o PatchOptions) error {
 // searchImages looks at the projects that are declared up.
 func (e *Engine) searchImages(ctx context.Context, search host.ImageSearch) (*drift.Images, []string, error) {
 	var ids []string
-	for _, p := range e.containers().Projects {
+	for _, p := range e.Judge().Containers().Projects {
 		if p.IsUp && p.Resource != "" {
 			ids = append(ids, p.Resource)
 		}
@@ -104,7 +104,7 @@ func (e *Engine) KeepImages(why func(drift.ImageUpdate) string) (keepsSome bool)
 }
 
 func (e *Engine) setImages(updates []drift.ImageUpdate, summary *drift.Patch) {
-	images := &patch.Images{Docker: e.containers().Docker, Updates: updates, IsUndo: summary == nil}
+	images := &patch.Images{Docker: e.Judge().Containers().Docker, Updates: updates, IsUndo: summary == nil}
 	e.patch = &patching{images: images, target: images.Target(e.target), summary: summary}
 }
 

@@ -16,15 +16,6 @@ import (
 // A port that is changed on the host first, and in the catalog afterwards, gets no apply that would
 // record it. So a changed declaration that is already in sync outdates the recorded ports too.
 
-// RememberPorts records what Examine compares the open ports of this machine with. Call it
-// after an apply.
-func (e *Engine) RememberPorts(ctx context.Context) error {
-	if !e.recordsPorts() {
-		return nil
-	}
-	return doctor.RememberPorts(ctx, e.machine.Writing().FS, e.examined(ctx))
-}
-
 func (e *Engine) recordsPorts() bool {
 	return !e.config.Partial && !e.config.Image && e.config.Machine == nil
 }
@@ -53,7 +44,7 @@ func isAnyInSync(ids []string, report *drift.Report) bool {
 func (e *Engine) revisePorts(system fsys.FS, checked []drift.Resource, report *drift.Report) {
 	if isAnyInSync(e.redeclared(system, checked), report) {
 		ctx := context.Background()
-		e.logError(doctor.RevisePorts(ctx, system, e.examined(ctx)))
+		e.logError(doctor.RevisePorts(ctx, system, e.Judge().Examined(ctx)))
 	}
 }
 
@@ -67,4 +58,13 @@ func (e *Engine) hasOutdatedPorts(ctx context.Context) bool {
 
 	report, err := e.Check(ctx, CheckOptions{Selection: plan.Selection{Only: ids}})
 	return err == nil && isAnyInSync(ids, report)
+}
+
+// RememberPorts records what Examine compares the open ports of this machine with. Call it
+// after an apply.
+func (e *Engine) RememberPorts(ctx context.Context) error {
+	if !e.recordsPorts() {
+		return nil
+	}
+	return doctor.RememberPorts(ctx, e.machine.Writing().FS, e.Judge().Examined(ctx))
 }

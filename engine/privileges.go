@@ -22,7 +22,7 @@ func (e *Engine) Privileges() (needed confine.Extra) {
 			needed |= privilege
 		}
 	}
-	if e.containers().ReadsFirewall(e.target.Resources) {
+	if e.Judge().Containers().ReadsFirewall(e.target.Resources) {
 		needed |= confine.Firewall
 	}
 	types := map[string]bool{}

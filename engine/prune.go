@@ -236,7 +236,7 @@ func (e *Engine) spared(ctx context.Context, earlier []drift.Resource) map[strin
 		}
 	}
 	for _, look := range e.observeEarlier(ctx, settings) {
-		spared[look.Resource.ID] = !look.isKnown() || !isMatch(look.decision)
+		spared[look.Resource.ID] = !look.isKnown() || !look.decision.IsMatch()
 	}
 	for _, look := range e.observeEarlier(ctx, removedForms(accounts)) {
 		spared[look.Resource.ID] = look.effect() != works // the resource that ends a login would create a missing account
@@ -445,7 +445,7 @@ func needlessRemovals(checked []*plan.Step, planned map[string]json.RawMessage) 
 	needless := map[string]bool{}
 	for _, s := range checked {
 		_, wasPlanned := planned[s.Resource.ID]
-		if s.Resource.Pruned != "" && isInSync(s) && !wasPlanned {
+		if s.Resource.Pruned != "" && s.IsInSync() && !wasPlanned {
 			needless[s.Resource.ID] = true
 		}
 	}

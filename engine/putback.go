@@ -35,14 +35,14 @@ func (e *Engine) StandingRemovals(ctx context.Context, result *apply.Result) (id
 	var returning []string // paths
 	backends := e.returningServices(result)
 	down := slices.Concat(servicesDown(result.After), slices.Collect(maps.Values(backends)))
-	for _, it := range executedOf(result.Executed.Items) {
+	for _, it := range drift.Begun(result.Executed.Items) {
 		if it.Pruned == "" {
 			continue
 		}
 
-		r := e.resourceOfItem(it)
+		r := drift.Lookup(e.Resource).OfItem(it)
 		isConcerned := func(other drift.Item) bool { return e.concerns(ctx, other, it) }
-		mayHaveNeeded := func(service string) bool { return r.PrunedLast || e.belongsTo(ctx, it, service) }
+		mayHaveNeeded := func(service string) bool { return r.PrunedLast || e.Judge().BelongsTo(ctx, it, service) }
 		_, isBackend := backends[r.ID]
 		isNeeded := slices.ContainsFunc(unfinished, isConcerned) || slices.ContainsFunc(down, mayHaveNeeded)
 		if isBackend || !isService(&r) && (isNeeded || hasLostReplacement) {
@@ -69,7 +69,7 @@ func (e *Engine) ServicesInTheWay(ctx context.Context, result *apply.Result) (id
 	ctx, cancel := context.WithTimeout(ctx, successorPatience)
 	defer cancel()
 
-	executed := executedOf(result.Executed.Items)
+	executed := drift.Begun(result.Executed.Items)
 	mayHaveMovedClient := false
 	var needed []string // by the services that work
 	for _, it := range executed {
@@ -125,7 +125,7 @@ func (e *Engine) ForgetFailures(ctx context.Context, ids []string) {
 
 // awaitListener keeps an old service from taking its address from a successor that starts slowly.
 func (e *Engine) awaitListener(ctx context.Context, it drift.Item, old switched) {
-	r := e.resourceOfItem(it)
+	r := drift.Lookup(e.Resource).OfItem(it)
 	mayBeStarting := path.Ext(unitOf(it)) == ".service" && r.Field("health") == nil
 	for mayBeStarting && len(old.addresses) > 0 && ctx.Err() == nil {
 		_, isWorker := e.listenersOf(it)
@@ -149,7 +149,7 @@ func (e *Engine) returningServices(result *apply.Result) map[string]string {
 		}
 	}
 	for range e.pruning.switched {
-		for _, it := range executedOf(result.Executed.Items) {
+		for _, it := range drift.Begun(result.Executed.Items) {
 			was := e.pruning.switched[it.Resource.ID]
 			hasNoSuccessor := was.wasAtWork && len(it.Successors) == 0
 			isMissed := len(was.addresses) > 0 || hasNoSuccessor || hasFailed(result, it.Successors...)
@@ -216,21 +216,21 @@ func servicesDown(after *drift.Report) (services []string) {
 
 // wasToStart reports whether an item is about a unit or a project that is to run, and did not.
 func (e *Engine) wasToStart(it drift.Item) bool {
-	r := e.resourceOfItem(it)
+	r := drift.Lookup(e.Resource).OfItem(it)
 	return isService(&r) && drift.IsToStart(r.Text("state"), it.Observed)
 }
 
 // concerns reports whether an item is at or below the path of a removal, or is about a service that
 // reads that path.
 func (e *Engine) concerns(ctx context.Context, it, removal drift.Item) bool {
-	r := e.resourceOfItem(it)
+	r := drift.Lookup(e.Resource).OfItem(it)
 	kind, name := r.Owned()
 	removed := e.pathOfItem(removal)
 	switch {
 	case it.Resource.ID == removal.Resource.ID || slices.Contains(it.BecauseOf, removal.Resource.ID):
 		return true
 	case kind == drift.Unit:
-		return it.HasInput(removal) || e.belongsTo(ctx, removal, name)
+		return it.HasInput(removal) || e.Judge().BelongsTo(ctx, removal, name)
 	case livestate.IsProject(&r):
 		return subpath.Below(removed, r.Text("path"))
 	case !kind.IsPath() || removed == "":
@@ -241,7 +241,7 @@ func (e *Engine) concerns(ctx context.Context, it, removal drift.Item) bool {
 
 // pathOfItem returns the path that the resource of an item owns, or "".
 func (e *Engine) pathOfItem(it drift.Item) string {
-	r := e.resourceOfItem(it)
+	r := drift.Lookup(e.Resource).OfItem(it)
 	kind, name := r.Owned()
 	if !kind.IsPath() {
 		return ""

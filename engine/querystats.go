@@ -3,6 +3,7 @@ package engine
 import (
 	"context"
 	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -68,4 +69,21 @@ func (c countingAsker) Ask(ctx context.Context, capability string, request []byt
 	q := c.usage.calls[c.typ][capability]
 	c.usage.calls[c.typ][capability] = Questions{q.Count + 1, q.Time + took}
 	return reply, err
+}
+
+// NoteFiles returns a function that lists the files and directories that checks of this engine have looked at since. They include those that
+// no resource manages, such as the settings of a unit.
+func (e *Engine) NoteFiles() func() []string {
+	var mu sync.Mutex
+	looked := map[string]bool{}
+	e.reader.OnFile(func(p string) {
+		mu.Lock()
+		defer mu.Unlock()
+		looked[p] = true
+	})
+	return func() []string {
+		mu.Lock()
+		defer mu.Unlock()
+		return slices.Sorted(maps.Keys(looked))
+	}
 }

@@ -9,12 +9,16 @@ import (
 	"slices"
 	"strings"
 
+	"gyrum.ai/engine/containers"
 	"gyrum.ai/engine/plan"
+	"gyrum.ai/internal/backend/compose"
 	"gyrum.ai/internal/backend/nftables"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/format/unitfile"
 	"gyrum.ai/internal/history"
 	"gyrum.ai/internal/manifest/declares"
+	"gyrum.ai/internal/system/docker"
+	"gyrum.ai/internal/system/livestate"
 	"gyrum.ai/internal/util/lazy"
 )
 
@@ -185,5 +189,36 @@ func (e *Engine) accountsFor(file string) bool {
 			return true
 		}
 	}
-	return slices.Contains(e.madePaths(), file) || e.declared.IgnoresPath(e.now(), file, false)
+	return slices.Contains(e.target.MadePaths(), file) || e.declared.IgnoresPath(e.now(), file, false)
+}
+
+// movedData returns the problems of a project whose containers use data that has left its place.
+func movedData(s *plan.Step) (all []drift.Reason) {
+	if !livestate.IsProject(&s.Resource) {
+		return nil
+	}
+
+	var project compose.Reply
+	_ = json.Unmarshal(s.Observation.Facts, &project) // one that was not observed has no facts
+	for _, text := range project.MovedData {
+		all = append(all, drift.Reason{Code: drift.DataMoved, Text: text})
+	}
+	return all
+}
+
+// dockerWarnings returns where a step's part of the firewall and Docker defeat each other.
+func (e *Engine) dockerWarnings(ctx context.Context, s *plan.Step) []drift.Reason {
+	if !containers.Concerns(&s.Resource, s.Acts()) {
+		return nil
+	}
+	reader := e.Judge().Containers().Docker
+	if reader == (docker.Reader{}) {
+		return nil
+	}
+	var action *drift.Decision
+	if s.Acts() {
+		action = s.Decision
+	}
+	f := containers.Firewall{Docker: reader, Lister: e.machine.Reading().Firewall, Resources: e.target.Resources, Files: unitfile.Disk()}
+	return f.Warnings(ctx, &s.Resource, s.Observation.Observed, action)
 }

@@ -226,7 +226,7 @@ func (t *Target) declared(ctx context.Context, root *os.Root) (discover.Declared
 		_, found := e.Resource(id)
 		return found
 	}
-	known := discover.Declared{Host: t.Host, Secrets: secrets, Paths: e.DeclaredPaths(), Resources: e.Target().Resources, Has: has}
+	known := discover.Declared{Host: t.Host, Secrets: secrets, Paths: e.Target().Paths(), Resources: e.Target().Resources, Has: has}
 	return known, backups.Cover("", e.HostPlan().Backups()), nil
 }
 

@@ -66,7 +66,7 @@ func Remember(stateDir string) func(State) error {
 type thisMachine struct {
 	*engine.Engine
 	catalog string
-	watched []engine.Watched
+	watched []places
 	// differ is what was not as declared at the last check.
 	differ []drift.Item
 	files  *watcher
@@ -107,7 +107,7 @@ func ThisMachine(c engine.Config, found Found) func(context.Context) (Host, erro
 			return nil, err
 		}
 		recorded = ""
-		return &thisMachine{Engine: e, catalog: c.Catalog, watched: e.Watched(), found: found}, nil
+		return &thisMachine{Engine: e, catalog: c.Catalog, watched: placesOf(e.Target().Resources), found: found}, nil
 	}
 }
 
@@ -115,6 +115,9 @@ func ThisMachine(c engine.Config, found Found) func(context.Context) (Host, erro
 func applying(stateDir string) error {
 	return journal.KernelLock{}.Peek(filepath.Join(stateDir, journal.LockName))
 }
+
+// Enforced implements Host.
+func (m *thisMachine) Enforced() []string { return m.HostPlan().Enforced() }
 
 // Watch implements Host.
 func (m *thisMachine) Watch(ctx context.Context, due *Due) error {

@@ -150,7 +150,7 @@ func (r *run) execute(ctx context.Context, e *engine.Engine) error {
 	g := &guard{run: r, engine: e}
 	mayLockOut := false
 	o.Begun = func(run string, plan *drift.Report) error {
-		mayLockOut = r.guardsAdministrators() && e.MayLockOut(ctx, plan)
+		mayLockOut = r.guardsAdministrators() && e.Judge().MayLockOut(ctx, plan)
 		r.keepsSSH = r.mustKeepSSH(ctx, e, plan)
 		if r.ConfirmWithin > 0 && o.Confirm == nil { // otherwise, the list came before the question
 			r.Observer.List(LostTitle, e.Lost(ctx, plan))
@@ -161,7 +161,7 @@ func (r *run) execute(ctx context.Context, e *engine.Engine) error {
 		r.logError(e.RememberPorts(ctx)) // the agent examines the host as soon as the lock is free
 		ctx := context.WithoutCancel(ctx)
 		err := g.end(ctx)
-		if mayLockOut && e.IsLockedOut(ctx) {
+		if mayLockOut && e.Judge().IsLockedOut(ctx) {
 			return errors.Join(err, ErrLockedOut)
 		}
 		return err

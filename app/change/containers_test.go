@@ -65,7 +65,7 @@ func TestAContainerBelongsToTheProjectOfItsDirectory(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer e.Close()
-	units := e.Snapshot(t.Context()).Units
+	units := e.Judge().Snapshot(t.Context()).Units
 	if units["container shop/web"].Resource != "compose:/opt/shop" || units["container blog/web"].Resource != "" || !units["container old/web"].Stopped {
 		t.Errorf("%+v", units)
 	}

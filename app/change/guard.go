@@ -128,11 +128,11 @@ func (g *guard) needsTimerForCrash(ctx context.Context) bool {
 	if g.record.GuardLogin == 0 {
 		return false
 	}
-	openPorts, _ := g.engine.SSHPorts(ctx, g.plan)
+	openPorts, _ := g.engine.Judge().SSHPorts(ctx, g.plan)
 	if len(openPorts) > 0 {
 		return true
 	}
-	return g.Kind != Patch && len(g.engine.AffectsLogin(ctx, g.plan, LoginUser())) > 0
+	return g.Kind != Patch && len(g.engine.Judge().AffectsLogin(ctx, g.plan, LoginUser())) > 0
 }
 
 func (g *guard) arm(ctx context.Context) error {
@@ -197,7 +197,7 @@ func (g *guard) observeAfter(ctx context.Context) {
 	carried := g.record.CarrierAfter.Difference(g.record.Carrier)
 	if carried != "" {
 		g.report.OldPort = strconv.Itoa(int(connection.Server.Port()))
-		g.report.Ports, _ = g.engine.SSHPorts(ctx, nil)
+		g.report.Ports, _ = g.engine.Judge().SSHPorts(ctx, nil)
 	}
 	g.report.Affected = cmp.Or(carried, effects.OpaqueFile, effects.Withdrawn) // sudo lists no rules if PAM refuses the account
 	if g.report.Lockout != "" {

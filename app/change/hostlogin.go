@@ -38,11 +38,11 @@ func (hostLogin) RestoreFirewall(ctx context.Context, rules loginpath.KernelRule
 
 func (hostLogin) Watch(ctx context.Context, e *engine.Engine, c loginpath.Connection, plan *drift.Report) func(context.Context) LoginEffects {
 	w := &loginWatch{engine: e, connection: c, plan: plan, began: time.Now()}
-	w.sshd = loginpath.ObserveSSHD(ctx, e.SSHDCommand(), LoginUser(), c)
+	w.sshd = loginpath.ObserveSSHD(ctx, e.Judge().SSHDCommand(), LoginUser(), c)
 	w.admits = loginpath.ObserveAdmission(ctx, LoginUser(), w.sshd)
 	w.service = loginpath.ObserveService(ctx)
 	w.boot = loginpath.ObserveBoot(ctx, c, loginpath.Boot{})
-	w.wasOpen = e.SSHDAfterReboot(ctx) == ""
+	w.wasOpen = e.Judge().SSHDAfterReboot(ctx) == ""
 	return w.compare
 }
 
@@ -63,7 +63,7 @@ type loginWatch struct {
 }
 
 func (w *loginWatch) compare(ctx context.Context) LoginEffects {
-	w.effects.SSHD = w.engine.SSHDCommand()
+	w.effects.SSHD = w.engine.Judge().SSHDCommand()
 	sshd := loginpath.ObserveSSHD(ctx, w.effects.SSHD, LoginUser(), w.connection)
 	w.judgeNextStart(ctx, sshd)
 	if !w.isPatch() { // a new version of sshd or sudo lists other defaults
@@ -116,7 +116,7 @@ func (w *loginWatch) nextConnection(sshd loginpath.SSHD) loginpath.Connection {
 }
 
 func (w *loginWatch) judgeSSHD(ctx context.Context, sshd loginpath.SSHD) {
-	w.effects.Lockout = w.engine.SSHDAfterReboot(ctx)
+	w.effects.Lockout = w.engine.Judge().SSHDAfterReboot(ctx)
 	if !w.sshd.Serves(w.connection) {
 		return
 	}

@@ -56,7 +56,7 @@ func (r *run) noteLeftDown(ctx context.Context, e *engine.Engine) {
 		return
 	}
 
-	now := e.Snapshot(ctx)
+	now := e.Judge().Snapshot(ctx)
 	var down []string
 	for _, name := range r.mayStayDown {
 		isBroken := slices.ContainsFunc(now.Findings, func(f verdict.Finding) bool {

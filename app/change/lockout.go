@@ -17,7 +17,7 @@ func (r *run) mustKeepSSH(ctx context.Context, e *engine.Engine, plan *drift.Rep
 	if r.Kind != Apply && !r.isGuardedUndo {
 		return false
 	}
-	before, after := e.SSHPorts(ctx, plan)
+	before, after := e.Judge().SSHPorts(ctx, plan)
 	return len(before) > 0 && len(after) > 0
 }
 
@@ -26,7 +26,7 @@ func (r *run) lostSSH(ctx context.Context, e *engine.Engine) bool {
 	if !r.keepsSSH {
 		return false
 	}
-	open, _ := e.SSHPorts(ctx, nil)
+	open, _ := e.Judge().SSHPorts(ctx, nil)
 	return len(open) == 0
 }
 
@@ -57,7 +57,7 @@ func (r *run) endLockout(ctx context.Context, e *engine.Engine, result *apply.Re
 
 	ending := errors.New("it was undone; correct the catalog, or close the host on purpose with --undo-on never")
 	switch {
-	case e.IsLockedOut(ctx):
+	case e.Judge().IsLockedOut(ctx):
 		ending = errors.New("its undo has not ended that; repair the login through an open session or the console")
 	case !r.outcome.Reverted:
 		ending = r.withUndoAdvice(errors.New("its undo has failed; keep your session open"), "try again with", id)

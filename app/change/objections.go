@@ -77,7 +77,7 @@ func (r *run) objectToHarm(ctx context.Context, e *engine.Engine, actions func()
 
 	var downgrades []string
 	if !r.reapplies() {
-		downgrades = e.Downgrades(ctx, r.undoneLog.After, actions)
+		downgrades = e.Judge().Downgrades(ctx, r.undoneLog.After, actions)
 	}
 	if len(downgrades) > 0 {
 		r.Observer.List("These work, and their earlier images may not read their data any more:", downgrades)

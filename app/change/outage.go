@@ -45,7 +45,7 @@ func (o *Outage) Objections() []string {
 func (r *run) noteOutage(ctx context.Context, e *engine.Engine, result *apply.Result) {
 	v := result.After.Verdict
 	if v != nil && len(v.Outages) > 0 && r.UndoesOutage() {
-		r.outcome.Outage = &Outage{Services: v.Outages, Risks: e.ContainerRisks(ctx, result.Executed.Items, result.After, v.Outages)}
+		r.outcome.Outage = &Outage{Services: v.Outages, Risks: e.Judge().ContainerRisks(ctx, result.Executed.Items, result.After, v.Outages)}
 	}
 }
 
@@ -66,7 +66,7 @@ func (r *run) endLateOutage(ctx context.Context) error {
 	var services []string
 	for _, f := range r.Harm {
 		service := f.ServiceDown()
-		isOutage := service != "" && !wasInactive(recorded.Log, f.Resource) && e.ChangedService(ctx, recorded.Log.Items, service, f.Resource)
+		isOutage := service != "" && !wasInactive(recorded.Log, f.Resource) && e.Judge().ChangedService(ctx, recorded.Log.Items, service, f.Resource)
 		if isOutage && !slices.Contains(services, service) {
 			services = append(services, service)
 		}
@@ -74,7 +74,7 @@ func (r *run) endLateOutage(ctx context.Context) error {
 	if len(services) == 0 {
 		return nil
 	}
-	r.outcome.Outage = &Outage{Services: services, Risks: e.ContainerRisks(ctx, recorded.Log.Items, recorded.Log.After, services)}
+	r.outcome.Outage = &Outage{Services: services, Risks: e.Judge().ContainerRisks(ctx, recorded.Log.Items, recorded.Log.After, services)}
 	return r.endOutage(ctx, r.Run, nil)
 }
 

@@ -73,7 +73,7 @@ func rehearsePlan(ctx context.Context, e *engine.Engine, c engine.Config, s Sele
 
 // withoutDocker returns the declared units that a copy can start, and the ids of the selected resources that it has to skip.
 func withoutDocker(e *engine.Engine, s Selection) (units, skipped []string) {
-	units = e.Units()
+	units = e.Target().Units()
 	keeps := s.Plan().Keeper()
 	for _, id := range copyjob.NeedDocker(e.Target().Resources) {
 		res, _ := e.Resource(id)

@@ -85,14 +85,14 @@ func Examine(ctx context.Context, plugins fs.FS, in io.Reader, out io.Writer) er
 			return err
 		}
 		<-settled
-		probes = e.ProbeUnits(ctx, true)
+		probes = e.Judge().ProbeUnits(ctx, true)
 		x.ProbeTime = time.Since(begin)
 		x.HasProbes = slices.ContainsFunc(e.Target().Resources, func(r drift.Resource) bool { return r.Field("health") != nil })
 		if x.Check, err = e.Check(ctx, engine.CheckOptions{Selection: q.Selection.Plan()}); err != nil {
 			return err
 		}
 	}
-	x.Snapshot = e.Snapshot(ctx)
+	x.Snapshot = e.Judge().Snapshot(ctx)
 	x.Snapshot.Findings = slices.DeleteFunc(x.Snapshot.Findings, func(f finding) bool { // disks and the clock are this machine's
 		hidesOutage := f.Kind == verdict.Unanswered && (f.Subject == "systemd" || f.Subject == "journal")
 		return !isOutage(f) && f.Kind != verdict.Port && !hidesOutage
@@ -143,7 +143,7 @@ func (x *examination) judge(ctx context.Context, e *engine.Engine, q question, j
 	x.Lost = append(lost, slices.DeleteFunc(found, func(f finding) bool { return about(lost, f.Subject) || about(x.Unhealthy, f.Subject) })...)
 	for i, f := range x.Lost {
 		if f.Subject != "" {
-			x.Lost[i].Log = e.UnitLog(ctx, f.Subject)
+			x.Lost[i].Log = e.Judge().UnitLog(ctx, f.Subject)
 		}
 	}
 }

@@ -323,7 +323,7 @@ func (u *upgrade) offers() (map[string]bool, error) {
 // rebootCopy also starts the declared services again, which a copy's boot does not do for those such as cron. It omits
 // an instance that the new release has replaced, whose start would fail.
 func (u *upgrade) rebootCopy(before state) error {
-	declared := slices.DeleteFunc(u.Engine.Units(), func(unit string) bool { return strings.Contains(unit, "@.") })
+	declared := slices.DeleteFunc(u.Engine.Target().Units(), func(unit string) bool { return strings.Contains(unit, "@.") })
 	shown, err := u.ask(slices.Concat([]string{"systemctl", "show", "--property=Id,ActiveState", "--", "basic.target"}, declared, u.started)...)
 	if err != nil {
 		return err

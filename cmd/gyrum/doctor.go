@@ -150,7 +150,7 @@ func withProblems(found, problems []doctor.Finding) []doctor.Finding {
 func withContainerLogs(ctx context.Context, e *engine.Engine, found []doctor.Finding) []doctor.Finding {
 	for i, f := range found {
 		if verdict.IsContainer(f.Subject) {
-			found[i].Details = e.UnitLog(ctx, f.Subject)
+			found[i].Details = e.Judge().UnitLog(ctx, f.Subject)
 		}
 	}
 	return found

@@ -33,7 +33,7 @@ such as a configuration file that somebody added by hand. It deletes nothing.`,
 				return err
 			}
 			defer e.Close()
-			found, err := discover.Untracked(dir, "", e.DeclaredPaths())
+			found, err := discover.Untracked(dir, "", e.Target().Paths())
 			p.print(append([]string{}, found...), func() {
 				for _, path := range found {
 					fmt.Fprintln(p.out, path)

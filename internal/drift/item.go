@@ -29,3 +29,13 @@ func (it Item) HasInput(other Item) bool {
 	isInProject := declared.Text("state") == "up" && dir == path.Clean(declared.Text("path"))
 	return isInProject || slices.Contains(inputs, other.Resource.ID)
 }
+
+// Begun returns the items whose action was begun.
+func Begun(items []Item) []Item {
+	return slices.DeleteFunc(slices.Clone(items), func(it Item) bool { return !it.WasBegun() })
+}
+
+// IsMatch reports whether a decision, which may be nil, finds the host as it is declared.
+func (d *Decision) IsMatch() bool {
+	return d == nil || d.Verb == Noop && d.Severity == SeverityWarn
+}

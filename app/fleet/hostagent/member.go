@@ -78,7 +78,7 @@ func newMember(c engine.Config, version string) (*member.Member, error) {
 		InstallSigners: agent.InstallSigners,
 		Applying:       func() bool { return local.State(c.StateDir).Applying() != nil },
 		Snapshot: func(ctx context.Context) verdict.Snapshot {
-			s, err := withHost(c, c.Catalog, func(e *engine.Engine) (verdict.Snapshot, error) { return e.Snapshot(ctx), nil })
+			s, err := withHost(c, c.Catalog, func(e *engine.Engine) (verdict.Snapshot, error) { return e.Judge().Snapshot(ctx), nil })
 			if err != nil {
 				s.Findings = []verdict.Finding{{Kind: verdict.Unanswered, Text: "without its catalog, the host's health is unknown: " + err.Error()}}
 			}
@@ -86,7 +86,7 @@ func newMember(c engine.Config, version string) (*member.Member, error) {
 		},
 		UnitLog: func(ctx context.Context, unit string) []string {
 			// Without the catalog, its secrets cannot be hidden.
-			lines, _ := withHost(c, c.Catalog, func(e *engine.Engine) ([]string, error) { return e.UnitLog(ctx, unit), nil })
+			lines, _ := withHost(c, c.Catalog, func(e *engine.Engine) ([]string, error) { return e.Judge().UnitLog(ctx, unit), nil })
 			return lines
 		},
 		Self: func() (approval.Site, error) {

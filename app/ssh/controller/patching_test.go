@@ -47,7 +47,7 @@ func (p *patchable) answer(r *remote.Request) *remote.Reply {
 	plan := &drift.Report{Host: p.Name, Catalog: e.Catalog(), PlanHash: "sha256:" + p.Name}
 	switch {
 	case !isPatch:
-		now := verdict.Snapshot{BootID: fmt.Sprint(p.boots), Findings: e.Snapshot(p.fleet.t.Context()).Findings}
+		now := verdict.Snapshot{BootID: fmt.Sprint(p.boots), Findings: e.Judge().Snapshot(p.fleet.t.Context()).Findings}
 		return &remote.Reply{Plan: plan, Snapshot: &now}
 	case r.Change.DryRun:
 		plan.Patch = &drift.Patch{Versions: []string{"app=2"}}

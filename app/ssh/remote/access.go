@@ -27,7 +27,7 @@ type Access struct {
 // AccessOf returns the risks of a plan for the login that this process serves, or nil if it sees none.
 func AccessOf(ctx context.Context, e *engine.Engine, plan *drift.Report) *Access {
 	a := &Access{}
-	a.Before, a.After = e.SSHPorts(ctx, plan)
+	a.Before, a.After = e.Judge().SSHPorts(ctx, plan)
 	for _, it := range plan.Items {
 		if it.Severity != drift.SeverityDrift || !isNeededByLogin(it) {
 			continue

@@ -64,7 +64,7 @@ func (s *Session) inspect(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	now := e.Snapshot(ctx)
+	now := e.Judge().Snapshot(ctx)
 	e.Close()
 	now.BootID, now.Booting, now.RebootDue = id, !up, patch.RebootDue()
 	s.reply.Snapshot = &now

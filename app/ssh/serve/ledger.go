@@ -95,7 +95,7 @@ func (s *Session) condition(ctx context.Context) (verdict.Snapshot, error) {
 	if err != nil {
 		return verdict.Snapshot{}, err
 	}
-	now := e.Snapshot(ctx).With(drift.Findings(report.Items))
+	now := e.Judge().Snapshot(ctx).With(drift.Findings(report.Items))
 	now.BootID = cmp.Or(now.BootID, patch.BootID())
 	return now, nil
 }

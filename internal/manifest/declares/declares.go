@@ -123,3 +123,8 @@ const (
 	IPForward           = "net.ipv4.ip_forward"
 	FormerIPForwardFile = "/etc/sysctl.d/zz-gyrum-" + IPForward + ".conf"
 )
+
+// WholeContent reports whether a resource keeps the whole content of a file as it is declared.
+func WholeContent(r *drift.Resource) bool {
+	return (r.Content != nil || r.Field("content") != nil || r.Field("vars") != nil) && !r.Enables("once")
+}

@@ -1,4 +1,4 @@
-package engine
+package judge
 
 import (
 	"context"
@@ -28,15 +28,15 @@ func showsOutage(status int) bool {
 }
 
 // passingProbes returns the HTTP probes that running services pass before a plan acts on them, by id.
-func (e *Engine) passingProbes(ctx context.Context, plan *drift.Report) map[string]host.UnitHealth {
-	prober := e.machine.Reading().Prober
+func (h Host) passingProbes(ctx context.Context, plan *drift.Report) map[string]host.UnitHealth {
+	prober := h.Machine.Reading().Prober
 	if prober == nil || !verdict.JudgesAnswers(ctx) {
 		return nil
 	}
 
 	passing := map[string]host.UnitHealth{}
 	for _, it := range plan.Items {
-		r := e.resourceOfItem(it)
+		r := h.Resource.OfItem(it)
 		probe, _ := host.HealthOf(&r) // the plan reports the error
 		mayPass := probe != nil && probe.HTTP != "" && drift.IsRunning(it.Observed)
 		if mayPass && prober.Probe(ctx, *probe, nil) == nil {
@@ -48,18 +48,18 @@ func (e *Engine) passingProbes(ctx context.Context, plan *drift.Report) map[stri
 
 // wronglyAnswering returns the services that have passed their probe before the change, and whose
 // action has ended with a wrong answer to it. A project stands for its containers.
-func (j *judge) wronglyAnswering(ctx context.Context, watched containers.Examination) (services []string) {
+func (j *Run) wronglyAnswering(ctx context.Context, watched containers.Examination) (services []string) {
 	for _, id := range j.failed {
 		probe, hasPassed := j.passing[id]
 		if !hasPassed {
 			continue
 		}
-		status, isWrong := errors.AsType[health.WrongStatus](j.engine.machine.Reading().Prober.Probe(ctx, probe, nil))
+		status, isWrong := errors.AsType[health.WrongStatus](j.host.Machine.Reading().Prober.Probe(ctx, probe, nil))
 		if !isWrong || !showsOutage(status.Got) {
 			continue
 		}
 
-		r, _ := j.engine.Resource(id)
+		r, _ := j.host.Resource(id)
 		if kind, name := r.Owned(); kind == drift.Unit {
 			services = append(services, name)
 		}

@@ -1,4 +1,4 @@
-package engine
+package judge
 
 import (
 	"context"
@@ -12,27 +12,27 @@ import (
 
 // administrators returns the judge of this machine's logins. It reports false if sshd's options are
 // unknown.
-func (e *Engine) administrators() (undo.Administrators, bool) {
-	options, err := e.reader.SSHDOptions()
-	return undo.Administrators{Machine: e.config.Machine, SSHDOptions: options}, err == nil
+func (h Host) administrators() (undo.Administrators, bool) {
+	options, err := h.Reader.SSHDOptions()
+	return undo.Administrators{Machine: h.Model, SSHDOptions: options}, err == nil
 }
 
 // MayLockOut reports whether an administrator is known to be able to log in by SSH, and the actions
 // of a plan may end that.
-func (e *Engine) MayLockOut(ctx context.Context, plan *drift.Report) bool {
+func (h Host) MayLockOut(ctx context.Context, plan *drift.Report) bool {
 	actions := actionsOf(plan)
-	ports := e.reader.JudgeSSH(ctx, actions)
+	ports := h.Reader.JudgeSSH(ctx, actions)
 	changesSSH := len(ports.Resources) > 0
 	if changesSSH && len(ports.Before) == 0 { // the plan may be starting sshd
 		return false
 	}
 
 	isRisky := func(r drift.Resource) bool { return actions[r.ID] != "" && mayConcernLogins(&r) }
-	if !changesSSH && !slices.ContainsFunc(e.target.Resources, isRisky) {
+	if !changesSSH && !slices.ContainsFunc(h.Resources, isRisky) {
 		return false
 	}
 
-	administrators, isKnown := e.administrators()
+	administrators, isKnown := h.administrators()
 	return isKnown && administrators.CanLogIn()
 }
 
@@ -49,22 +49,22 @@ func mayConcernLogins(r *drift.Resource) bool {
 }
 
 // IsLockedOut reports whether sshd runs, and provably no administrator can log in.
-func (e *Engine) IsLockedOut(ctx context.Context) bool { return e.isLockedOutAfter(ctx, nil) }
+func (h Host) IsLockedOut(ctx context.Context) bool { return h.IsLockedOutAfter(ctx, nil) }
 
-// isLockedOutAfter is IsLockedOut for the time after the actions of some resources.
-func (e *Engine) isLockedOutAfter(ctx context.Context, acting []drift.Resource) bool {
-	administrators, isKnown := e.administrators()
+// IsLockedOutAfter is IsLockedOut for the time after the actions of some resources.
+func (h Host) IsLockedOutAfter(ctx context.Context, acting []drift.Resource) bool {
+	administrators, isKnown := h.administrators()
 	if !isKnown || !administrators.AreLockedOut(acting) {
 		return false
 	}
 
-	open, _ := e.SSHPorts(ctx, nil)
-	return len(open) > 0 && !e.reader.HasOtherSSHD()
+	open, _ := h.SSHPorts(ctx, nil)
+	return len(open) > 0 && !h.Reader.HasOtherSSHD()
 }
 
-// lastWayIn is plan.Options.LastWayIn.
-func (e *Engine) lastWayIn(acting []drift.Resource) []string {
-	administrators, isKnown := e.administrators()
+// LastWayIn is plan.Options.LastWayIn.
+func (h Host) LastWayIn(acting []drift.Resource) []string {
+	administrators, isKnown := h.administrators()
 	if !isKnown {
 		return nil
 	}

@@ -1,15 +1,9 @@
-package engine
+package agent
 
-import (
-	"maps"
-	"slices"
-	"sync"
+import "gyrum.ai/internal/drift"
 
-	"gyrum.ai/internal/drift"
-)
-
-// Watched says where a change on the host concerns a resource.
-type Watched struct {
+// places says where a change on the host concerns a resource.
+type places struct {
 	ID string
 	// Paths are the files and directories that the resource manages, makes or uses. The one that it manages comes first.
 	Paths []string
@@ -22,12 +16,12 @@ type Watched struct {
 	Follows bool
 }
 
-// Watched returns where a change concerns the host's resources, in the order of the plan.
-func (e *Engine) Watched() []Watched {
-	var all []Watched
-	for i := range e.target.Resources {
-		r := &e.target.Resources[i]
-		w, traits := Watched{ID: r.ID}, r.Traits()
+// placesOf returns where a change concerns each of some resources.
+func placesOf(resources []drift.Resource) []places {
+	var all []places
+	for i := range resources {
+		r := &resources[i]
+		w, traits := places{ID: r.ID}, r.Traits()
 		add := func(kind drift.ThingKind, field string) {
 			if name := r.Text(field); name != "" && kind.IsPath() {
 				w.Paths = append(w.Paths, name)
@@ -49,21 +43,4 @@ func (e *Engine) Watched() []Watched {
 		all = append(all, w)
 	}
 	return all
-}
-
-// NoteFiles returns a function that lists the files and directories that checks of this engine have looked at since. They include those that
-// no resource manages, such as the settings of a unit.
-func (e *Engine) NoteFiles() func() []string {
-	var mu sync.Mutex
-	looked := map[string]bool{}
-	e.reader.OnFile(func(p string) {
-		mu.Lock()
-		defer mu.Unlock()
-		looked[p] = true
-	})
-	return func() []string {
-		mu.Lock()
-		defer mu.Unlock()
-		return slices.Sorted(maps.Keys(looked))
-	}
 }

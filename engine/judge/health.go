@@ -1,4 +1,4 @@
-package engine
+package judge
 
 import (
 	"context"
@@ -8,7 +8,6 @@ import (
 
 	"gyrum.ai/engine/doctor"
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/plan"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/effect/unitlog"
 	"gyrum.ai/internal/record/verdict"
@@ -18,32 +17,32 @@ import (
 
 // ProbeUnits returns a finding for each unit that declares health and is not healthy, unless the catalog ignores it. With wait, each
 // unit has its timeout to become healthy, as it needs after a restart or a reboot. It returns nothing for a tape.
-func (e *Engine) ProbeUnits(ctx context.Context, wait bool) []doctor.Finding {
-	if e.tape != nil {
+func (h Host) ProbeUnits(ctx context.Context, wait bool) []doctor.Finding {
+	if h.IsTape {
 		return nil
 	}
-	found, keeps := make([][]doctor.Finding, len(e.target.Resources)), e.withIgnored(plan.Selection{}).Keeper()
+	found, keeps := make([][]doctor.Finding, len(h.Resources)), h.Keeper()
 	var all sync.WaitGroup
-	for i := range e.target.Resources {
-		res, end := &e.target.Resources[i], time.Now()
-		h, err := host.HealthOf(res) // probeUnit reports the error
-		if h == nil && err == nil || !keeps(*res) || livestate.IsProject(res) && res.Text("state") != "up" {
+	for i := range h.Resources {
+		res, end := &h.Resources[i], time.Now()
+		probe, err := host.HealthOf(res) // probeUnit reports the error
+		if probe == nil && err == nil || !keeps(*res) || livestate.IsProject(res) && res.Text("state") != "up" {
 			continue
 		}
-		if wait && h != nil {
-			end = end.Add(h.Timeout)
+		if wait && probe != nil {
+			end = end.Add(probe.Timeout)
 		}
-		all.Go(func() { found[i] = e.probeUnit(ctx, res, end) })
+		all.Go(func() { found[i] = h.probeUnit(ctx, res, end) })
 	}
 	all.Wait()
 	return slices.Concat(found...)
 }
 
-func (e *Engine) probeUnit(ctx context.Context, res *drift.Resource, end time.Time) []doctor.Finding {
-	why := e.reader.Unhealthy(ctx, res)
+func (h Host) probeUnit(ctx context.Context, res *drift.Resource, end time.Time) []doctor.Finding {
+	why := h.Reader.Unhealthy(ctx, res)
 	for why != "" && ctx.Err() == nil && time.Now().Before(end) {
 		time.Sleep(250 * time.Millisecond)
-		why = e.reader.Unhealthy(ctx, res)
+		why = h.Reader.Unhealthy(ctx, res)
 	}
 	if why == "" {
 		return nil
@@ -53,7 +52,7 @@ func (e *Engine) probeUnit(ctx context.Context, res *drift.Resource, end time.Ti
 			Next: "docker compose --project-directory " + tool.ShellQuote(res.Text("path")) + " logs"}}
 	}
 	_, name := res.Owned()
-	log := unitlog.Latest(ctx, name, func(text string) string { return e.reader.Hide(ctx, text) })
+	log := unitlog.Latest(ctx, name, func(text string) string { return h.Reader.Hide(ctx, text) })
 	return []doctor.Finding{{Kind: verdict.Probe, Subject: name, What: name + doctor.FailsProbe,
 		Details: append([]string{why}, log...), Next: "journalctl -u " + tool.ShellQuote(name)}}
 }

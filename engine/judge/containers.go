@@ -1,18 +1,14 @@
-package engine
+package judge
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"slices"
 
 	"gyrum.ai/engine/containers"
 	"gyrum.ai/engine/doctor"
 	"gyrum.ai/engine/patch"
-	"gyrum.ai/engine/plan"
-	"gyrum.ai/internal/backend/compose"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/format/unitfile"
 	"gyrum.ai/internal/manifest/declares"
 	"gyrum.ai/internal/record/verdict"
 	"gyrum.ai/internal/system/docker"
@@ -20,15 +16,15 @@ import (
 	"gyrum.ai/internal/util/advice"
 )
 
-// containers returns the machine's Docker with the declared projects. A tape and an image have no Docker.
-func (e *Engine) containers() containers.Host {
-	if e.tape != nil || e.config.Image {
+// Containers returns the machine's Docker with the declared projects. A tape and an image have no Docker.
+func (h Host) Containers() containers.Host {
+	if h.IsTape || h.IsImage {
 		return containers.Host{}
 	}
-	h := containers.Host{Docker: e.machine.Reading().Docker}
-	keeps := e.withIgnored(plan.Selection{}).Keeper()
-	for i := range e.target.Resources {
-		r := &e.target.Resources[i]
+	found := containers.Host{Docker: h.Machine.Reading().Docker}
+	keeps := h.Keeper()
+	for i := range h.Resources {
+		r := &h.Resources[i]
 		if !livestate.IsProject(r) {
 			continue
 		}
@@ -36,24 +32,24 @@ func (e *Engine) containers() containers.Host {
 		if keeps(*r) {
 			p.Resource = r.ID
 		}
-		h.Projects = append(h.Projects, p)
+		found.Projects = append(found.Projects, p)
 	}
-	return h
+	return found
 }
 
 // changedContainer reports whether some executed items have changed Docker itself, or a path that a container mounts.
-func (e *Engine) changedContainer(ctx context.Context, executed []drift.Item, subject string) bool {
-	container, _, err := e.containers().Find(ctx, subject) // one that is gone mounts nothing
-	e.logError(err)
+func (h Host) changedContainer(ctx context.Context, executed []drift.Item, subject string) bool {
+	container, _, err := h.Containers().Find(ctx, subject) // one that is gone mounts nothing
+	h.LogError(err)
 	return slices.ContainsFunc(executed, func(it drift.Item) bool {
-		r := e.resourceOfItem(it)
-		return container.Reads(declares.Path(&r)) || e.belongsTo(ctx, it, docker.Service)
+		r := h.Resource.OfItem(it)
+		return container.Reads(declares.Path(&r)) || h.BelongsTo(ctx, it, docker.Service)
 	})
 }
 
-// ContainerRisks lists what the machine's containers have against the undo of a run, in the words of UndoRisks. items are those of the
+// ContainerRisks lists what the machine's containers have against the undo of a run, in the words of undo.Applied.Risks. items are those of the
 // run, after is its last report or nil, and down are the services that it has brought down.
-func (e *Engine) ContainerRisks(ctx context.Context, items []drift.Item, after *drift.Report, down []string) []string {
+func (h Host) ContainerRisks(ctx context.Context, items []drift.Item, after *drift.Report, down []string) []string {
 	run := containers.Run{Down: down}
 	if after != nil && after.Verdict != nil {
 		run.NewImages = after.Verdict.NewImages
@@ -62,10 +58,10 @@ func (e *Engine) ContainerRisks(ctx context.Context, items []drift.Item, after *
 	if len(updates)+len(run.NewImages) == 0 && !slices.ContainsFunc(down, verdict.IsContainer) {
 		return nil
 	}
-	for _, it := range executedOf(items) {
+	for _, it := range drift.Begun(items) {
 		run.Executed = append(run.Executed, it.Resource.ID)
 	}
-	examined := e.containers().Examine(ctx)
+	examined := h.Containers().Examine(ctx)
 	if len(updates) > 0 {
 		run.NewImages = servicesOfUpdated(examined, updates)
 	}
@@ -73,19 +69,19 @@ func (e *Engine) ContainerRisks(ctx context.Context, items []drift.Item, after *
 }
 
 // Downgrades lists the working services with data to which the undo of a run gives an earlier
-// image. The engine has the catalog of that undo, and after is the last report of the run, or nil.
+// image. The host has the catalog of that undo, and after is the last report of the run, or nil.
 // actions returns those of the undo, and is called only if the run has changed an image.
-func (e *Engine) Downgrades(ctx context.Context, after *drift.Report, actions func() []drift.Item) []string {
+func (h Host) Downgrades(ctx context.Context, after *drift.Report, actions func() []drift.Item) []string {
 	var newImages []string
 	if after != nil && after.Verdict != nil {
 		newImages = after.Verdict.NewImages
 	}
-	if e.patch == nil && len(newImages) == 0 {
+	if !h.IsPatch && len(newImages) == 0 {
 		return nil
 	}
 
-	return e.containers().Examine(ctx).Downgrades(func(s containers.Service) bool {
-		if e.patch != nil {
+	return h.Containers().Examine(ctx).Downgrades(func(s containers.Service) bool {
+		if h.IsPatch {
 			return slices.ContainsFunc(patch.UpdatesIn(actions(), nil), func(u drift.ImageUpdate) bool {
 				return u.Project == s.Compose.Project && u.Service == s.Compose.Service
 			})
@@ -108,48 +104,17 @@ func servicesOfUpdated(examined containers.Examination, updates []drift.ImageUpd
 	return subjects
 }
 
-// movedData returns the problems of a project whose containers use data that has left its place.
-func movedData(s *plan.Step) (all []drift.Reason) {
-	if !livestate.IsProject(&s.Resource) {
-		return nil
-	}
-
-	var project compose.Reply
-	_ = json.Unmarshal(s.Observation.Facts, &project) // one that was not observed has no facts
-	for _, text := range project.MovedData {
-		all = append(all, drift.Reason{Code: drift.DataMoved, Text: text})
-	}
-	return all
-}
-
-// dockerWarnings returns where a step's part of the firewall and Docker defeat each other.
-func (e *Engine) dockerWarnings(ctx context.Context, s *plan.Step) []drift.Reason {
-	if !containers.Concerns(&s.Resource, s.Acts()) {
-		return nil
-	}
-	reader := e.containers().Docker
-	if reader == (docker.Reader{}) {
-		return nil
-	}
-	var action *drift.Decision
-	if s.Acts() {
-		action = s.Decision
-	}
-	f := containers.Firewall{Docker: reader, Lister: e.machine.Reading().Firewall, Resources: e.target.Resources, Files: unitfile.Disk()}
-	return f.Warnings(ctx, &s.Resource, s.Observation.Observed, action)
-}
-
 // projectsDown returns a finding for each project that must be up, and lacks a container or has a stopped one. Only its type knows which
 // services it needs. A failed container has a finding of its own, so its project gets none.
-func (e *Engine) projectsDown(ctx context.Context, examined containers.Examination) (found []doctor.Finding) {
+func (h Host) projectsDown(ctx context.Context, examined containers.Examination) (found []doctor.Finding) {
 	problems := examined.Problems()
-	for _, p := range e.containers().Projects {
+	for _, p := range h.Containers().Projects {
 		isKnown := slices.ContainsFunc(problems, func(f containers.Problem) bool { return f.Kind == verdict.Failed && f.Resource == p.Resource })
 		if !p.IsUp || p.Resource == "" || isKnown || examined.Err != nil {
 			continue
 		}
 		f := doctor.Finding{Kind: verdict.Down, Subject: p.Resource, Next: advice.Command("check")}
-		why, err := containers.WhyDown(ctx, e.reader.Ask, p.Resource)
+		why, err := containers.WhyDown(ctx, h.Reader.Ask, p.Resource)
 		switch {
 		case err != nil:
 			f.Kind = verdict.Unanswered

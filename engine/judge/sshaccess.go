@@ -1,4 +1,4 @@
-package engine
+package judge
 
 import (
 	"context"
@@ -8,10 +8,10 @@ import (
 	"gyrum.ai/internal/effect/sshd"
 )
 
-// guardSSH is like plan.Options.Guard. It refuses all changes of sshd and the firewall if together
+// GuardSSH is like plan.Options.Guard. It refuses all changes of sshd and the firewall if together
 // they close SSH's last port.
-func (e *Engine) guardSSH(ctx context.Context, actions map[string]drift.Verb) ([]string, string) {
-	judge := func(ctx context.Context) (sshd.Access, error) { return e.reader.JudgeSSH(ctx, actions), nil }
+func (h Host) GuardSSH(ctx context.Context, actions map[string]drift.Verb) ([]string, string) {
+	judge := func(ctx context.Context) (sshd.Access, error) { return h.Reader.JudgeSSH(ctx, actions), nil }
 	a, _ := host.Attend(ctx, judge) // the caller notices the end of ctx
 	return a.Resources, a.Lockout
 }
@@ -28,31 +28,31 @@ func actionsOf(plan *drift.Report) map[string]drift.Verb {
 
 // SSHPorts returns the ports on which this machine can be reached by SSH before and after a plan. Both are empty if the plan changes
 // neither sshd nor a firewall. Without a plan, both describe the present.
-func (e *Engine) SSHPorts(ctx context.Context, plan *drift.Report) (before, after []string) {
+func (h Host) SSHPorts(ctx context.Context, plan *drift.Report) (before, after []string) {
 	var actions map[string]drift.Verb
 	if plan != nil {
 		actions = actionsOf(plan)
 	}
-	if e.tape != nil || e.config.Image || plan != nil && len(actions) == 0 {
+	if h.IsTape || h.IsImage || plan != nil && len(actions) == 0 {
 		return nil, nil
 	}
 	if plan == nil {
-		e.reader.Forget()
+		h.Reader.Forget()
 	}
-	a := e.reader.JudgeSSH(ctx, actions)
+	a := h.Reader.JudgeSSH(ctx, actions)
 	return a.Before, a.After
 }
 
 // AffectsLogin returns the resources of a plan that change sshd, a firewall, sudo, or the account or the keys of a user.
 // Many other changes lock a user out too, so this is only a guess for the time in which the effect of a change cannot be observed yet.
-func (e *Engine) AffectsLogin(ctx context.Context, plan *drift.Report, user string) (ids []string) {
+func (h Host) AffectsLogin(ctx context.Context, plan *drift.Report, user string) (ids []string) {
 	actions := actionsOf(plan)
-	if e.tape != nil || len(actions) == 0 {
+	if h.IsTape || len(actions) == 0 {
 		return nil
 	}
-	changesBoot := e.reader.ChangesBootFirewall(ctx)
-	for i := range e.target.Resources {
-		if res := &e.target.Resources[i]; actions[res.ID] != "" && (changesBoot(res) || e.reader.AffectsLogin(ctx, res, user)) {
+	changesBoot := h.Reader.ChangesBootFirewall(ctx)
+	for i := range h.Resources {
+		if res := &h.Resources[i]; actions[res.ID] != "" && (changesBoot(res) || h.Reader.AffectsLogin(ctx, res, user)) {
 			ids = append(ids, res.ID)
 		}
 	}
@@ -60,9 +60,9 @@ func (e *Engine) AffectsLogin(ctx context.Context, plan *drift.Report, user stri
 }
 
 // SSHDCommand returns the command line with which this machine starts sshd.
-func (e *Engine) SSHDCommand() []string { return e.reader.SSHDCommand() }
+func (h Host) SSHDCommand() []string { return h.Reader.SSHDCommand() }
 
 // SSHDAfterReboot returns why sshd would not start after a reboot, or "" if no reason is known.
-func (e *Engine) SSHDAfterReboot(ctx context.Context) string {
-	return e.reader.LoginAfterReboot(ctx)
+func (h Host) SSHDAfterReboot(ctx context.Context) string {
+	return h.Reader.LoginAfterReboot(ctx)
 }

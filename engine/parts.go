@@ -1,0 +1,97 @@
+package engine
+
+import (
+	"context"
+	"gyrum.ai/engine/catalog"
+	"gyrum.ai/engine/host"
+	"gyrum.ai/engine/judge"
+	"gyrum.ai/engine/plan"
+	"gyrum.ai/engine/plugin"
+	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/system/secret"
+)
+
+// This file hands out what Open has joined.
+
+// Catalog identifies what the host uses of the catalog.
+func (e *Engine) Catalog() drift.Catalog {
+	c := e.target.Catalog
+	e.target.Checkout(&c)
+	return c
+}
+
+// Target returns the host with its declared roles and resources.
+func (e *Engine) Target() plan.Target { return e.target }
+
+// HostPlan returns what the catalog says about the host.
+func (e *Engine) HostPlan() *catalog.HostPlan { return e.declared }
+
+// Warnings returns the findings about the host's manifests that are no errors.
+func (e *Engine) Warnings() []catalog.Finding { return e.warnings }
+
+// StateDir returns the folder where applies are recorded.
+func (e *Engine) StateDir() string { return e.config.StateDir }
+
+// Plugins returns the plugins that the engine uses.
+func (e *Engine) Plugins() *plugin.Store { return e.store }
+
+// Resource returns the declared resource with this id.
+func (e *Engine) Resource(id string) (drift.Resource, bool) {
+	e.indexOnce.Do(func() {
+		e.index = make(map[string]int, len(e.target.Resources))
+		for i, r := range e.target.Resources {
+			e.index[r.ID] = i
+		}
+	})
+	i, ok := e.index[id]
+	if !ok {
+		return drift.Resource{}, false
+	}
+	return e.target.Resources[i], true
+}
+
+// Compare returns the content at the path of a declared resource and the declared one, for people who may read both. See
+// host.Reader.Compare.
+func (e *Engine) Compare(ctx context.Context, id string, limit int64) (c host.Comparison, ok bool, err error) {
+	r, declared := e.Resource(id)
+	if !declared || e.reader == nil {
+		return c, false, nil
+	}
+
+	c, ok, err = e.reader.Compare(ctx, &r, limit)
+	c.WasDeclared = c.Private && e.wasDeclared(id, c.Have)
+	return c, ok, err
+}
+
+// CompareEntry is Compare for a resource that writes a line or a key into a shared file; see [host.Reader.CompareEntry].
+func (e *Engine) CompareEntry(ctx context.Context, id string, limit int64) (c host.Comparison, ok bool, err error) {
+	r, declared := e.Resource(id)
+	if !declared || e.reader == nil {
+		return c, false, nil
+	}
+	return e.reader.CompareEntry(ctx, &r, limit)
+}
+
+// Secret resolves a reference as an apply on this machine would.
+func (e *Engine) Secret(ctx context.Context, ref drift.SecretRef) (secret.Value, error) {
+	return e.machine.Reading().Secrets.Resolve(ctx, ref)
+}
+
+// Judge returns the judge of whether the host works.
+func (e *Engine) Judge() judge.Host {
+	return judge.Host{
+		Resources: e.target.Resources,
+		Resource:  e.Resource,
+		Keeper:    func() func(drift.Resource) bool { return e.withIgnored(plan.Selection{}).Keeper() },
+		Machine:   e.machine,
+		Model:     e.config.Machine,
+		Reader:    e.reader,
+		StateDir:  e.StateDir(),
+		IsUndo:    e.config.Partial,
+		IsStrict:  e.declared.Strict(),
+		IsPatch:   e.patch != nil,
+		IsImage:   e.config.Image,
+		IsTape:    e.tape != nil,
+		LogError:  e.logError,
+	}
+}
