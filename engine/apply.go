@@ -89,7 +89,7 @@ func (e executor) Apply(ctx context.Context, actions []drift.ApplyInput) []drift
 	if e.patch != nil {
 		return e.patch.Apply(ctx, e.Writer, actions, e.request)
 	}
-	defer e.engine.watchAddresses(actions)()
+	defer e.engine.Pruner().WatchAddresses(actions)()
 	return e.Together(ctx, actions, e.request)
 }
 

@@ -11,6 +11,7 @@ import (
 	"gyrum.ai/engine/apply"
 	"gyrum.ai/engine/baseline"
 	"gyrum.ai/engine/plan"
+	"gyrum.ai/engine/prune"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/manifest/declares"
 	"gyrum.ai/internal/system/files"
@@ -94,7 +95,7 @@ func (k *baselineKeeper) begin(ctx context.Context, run string, report *drift.Re
 			k.planned[it.Resource.ID] = it.Observed
 		}
 	}
-	unrecorded := k.engine.recordDeclared(ctx, nil, false)
+	unrecorded := k.engine.Pruner().Record(ctx, nil, false)
 	return errors.Join(unrecorded, k.engine.updateBaseline(func(b *baseline.Baseline) {
 		k.before = maps.Clone(b.Records)
 		b.LastRun = run
@@ -115,7 +116,7 @@ func (k *baselineKeeper) end(ctx context.Context, after *drift.Report) error {
 	if k.engine.config.Partial {
 		return k.endUndo(after)
 	}
-	unrecorded := k.engine.recordDeclared(ctx, needlessRemovals(k.checked, k.planned), true) // it may need records that endApply forgets
+	unrecorded := k.engine.Pruner().Record(ctx, prune.NeedlessRemovals(k.checked, k.planned), true) // it may need records that endApply forgets
 	return errors.Join(unrecorded, k.endApply(ctx), k.updateAdopted())
 }
 
@@ -194,8 +195,7 @@ func (e *Engine) isAsLastDeclared(id string, written json.RawMessage) bool {
 		return false
 	}
 
-	look := e.observeEarlier(context.Background(), []drift.Resource{last})[0]
-	return look.isKnown() && look.decision.IsMatch()
+	return e.Pruner().Matches(context.Background(), last)
 }
 
 // wholePathOf returns the path of a directory, a symlink, or a file whose whole content a resource
@@ -251,7 +251,7 @@ func (e *Engine) RecordAdopted(ctx context.Context, adopted []string) error {
 	if _, err := e.plan(ctx, options); err != nil {
 		return err
 	}
-	isTracked, err := e.Applied().Tracked()
+	isTracked, err := e.applied().Tracked()
 	if err != nil {
 		return err
 	}
@@ -260,7 +260,7 @@ func (e *Engine) RecordAdopted(ctx context.Context, adopted []string) error {
 			b.Set(id, record)
 		}
 	})
-	return errors.Join(err, e.recordAccess(ctx, isTracked), baseline.UpdateAdopted(e.machine.Writing().FS, e.StateDir(), func(a *baseline.Adopted) {
+	return errors.Join(err, e.Pruner().RecordAdoptedAccess(ctx, isTracked), baseline.UpdateAdopted(e.machine.Writing().FS, e.StateDir(), func(a *baseline.Adopted) {
 		if a.Host != e.target.Host {
 			a.Host = e.target.Host
 			clear(a.Things)

@@ -14,6 +14,7 @@ import (
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/engine/plugin"
+	"gyrum.ai/engine/prune"
 	"gyrum.ai/engine/undo"
 	"gyrum.ai/internal/drift"
 )
@@ -140,18 +141,19 @@ func (e *Engine) planOptions(ctx context.Context, o CheckOptions) plan.Options {
 	e.lastTexts.forget() // other processes may have checked or applied since the last plan
 
 	options := plan.Options{
-		Target: e.target, Selection: e.withoutUnsafeRemovals(e.withIgnored(o.Selection)), Types: e.types(), Simulate: o.Simulate,
+		Target: e.target, Selection: e.withIgnored(o.Selection), Types: e.types(), Simulate: o.Simulate,
 		StateDir: e.config.StateDir, Clock: e.config.Clock, Random: e.config.Random,
-		LastDeclared: e.pruning.lastDeclared, FirewallUsers: e.pruning.firewallUsers,
 		Accepted: e.declared.AcceptedDifferences(), IsOverruled: e.isOverruled,
 	}
+	e.Pruner().Shape(&options)
+
 	selected, warnings := host.WithSelection(ctx, options.Selection.Keeper()), e.warningsOf
 	if e.config.Partial {
 		warnings = e.unloaded
 	}
 	options.Warnings = func(s *plan.Step) []drift.Reason {
 		return slices.Concat(warnings(selected, s), e.skippedInputWarnings(s, o.Selection.Skip),
-			skippedClientWarnings(s, o.Selection))
+			prune.SkippedClientWarnings(s, o.Selection))
 	}
 	if e.tape != nil {
 		e.tape.setOptions(&options)
@@ -215,4 +217,9 @@ func (e *Engine) observer(ctx context.Context, options ...plugin.Option) plan.Ob
 	}
 	options = append(options, plugin.Restricted(e.catalog.restrictions))
 	return e.withHomeAdvice(ctx, e.store.Reading(ctx, countingAsker{Querier: e.asker, usage: &e.usage}, options...))
+}
+
+// observerWith returns an observer that asks another reader than that of the target.
+func (e *Engine) observerWith(ctx context.Context, reader *host.Reader) *plugin.Reading {
+	return e.store.Reading(ctx, reader, plugin.Restricted(e.catalog.restrictions))
 }

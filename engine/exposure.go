@@ -60,7 +60,7 @@ func (e *Engine) hasAppliedMode(r *drift.Resource) bool {
 		return true
 	}
 
-	isTracked, err := e.Applied().Tracked() // a record forgets its run when the declaration changes
+	isTracked, err := e.applied().Tracked() // a record forgets its run when the declaration changes
 	return err == nil && isTracked(r)
 }
 

@@ -116,7 +116,7 @@ func (a homeAdviser) advice(need drift.Need) string {
 // accounts, whose homes are often directories of a package, such as /var/www.
 func (e *Engine) usersByHome(ctx context.Context) map[string]string {
 	users := map[string]string{}
-	text, _ := files.Own(e.machine.Reading().FS).Read(passwd.UsersFile, maxAccountFile) // it only improves advice
+	text, _ := files.Own(e.machine.Reading().FS).Read(passwd.UsersFile, passwd.MaxFile) // it only improves advice
 	local, _ := passwd.ParseUsers(string(text))
 	for _, u := range local {
 		if u.UID >= passwd.FirstPerson && u.UID <= passwd.LastPerson {

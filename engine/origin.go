@@ -10,7 +10,6 @@ import (
 
 	"gyrum.ai/engine/baseline"
 	"gyrum.ai/engine/plan"
-	"gyrum.ai/engine/plugin"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/system/livestate"
 	"gyrum.ai/internal/util/canonical"
@@ -50,6 +49,8 @@ func (e *Engine) originsOfCheck(ctx context.Context, prior plan.PriorState, chec
 	e.rememberSeen(ctx, prior.LastRun, checked)
 }
 
+func (e *Engine) declares(id string) bool { return drift.Lookup(e.Resource).Has(id) }
+
 // rememberSeen caches the declarations that a check has found in sync and that the baseline lacks. If the same check has run before, it
 // reads only one small file.
 func (e *Engine) rememberSeen(ctx context.Context, lastRun string, checked []*plan.Step) {
@@ -81,11 +82,6 @@ func (e *Engine) rememberSeen(ctx context.Context, lastRun string, checked []*pl
 		}
 	}
 	_ = seen.Write(b, records, lastRun, stamp) // the next check tries again
-}
-
-func (e *Engine) declares(id string) bool {
-	_, found := e.Resource(id)
-	return found
 }
 
 // hasState reports whether a resource describes a state that somebody could edit. A command does not.
@@ -335,7 +331,7 @@ func (f *originFinder) matchEarlier(ctx context.Context, steps []*plan.Step) map
 	e := f.engine
 	reader := e.newReader(all)
 	defer reader.CloseFolders()
-	observer := e.store.Reading(ctx, reader, plugin.Restricted(e.catalog.restrictions))
+	observer := e.observerWith(ctx, reader)
 	byType := map[string][]drift.Resource{}
 	for _, s := range steps {
 		earlier := f.earlier[s.Resource.ID]

@@ -7,6 +7,7 @@ import (
 	"gyrum.ai/engine/judge"
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/engine/plugin"
+	"gyrum.ai/engine/prune"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/system/secret"
 )
@@ -93,5 +94,28 @@ func (e *Engine) Judge() judge.Host {
 		IsImage:   e.config.Image,
 		IsTape:    e.tape != nil,
 		LogError:  e.logError,
+	}
+}
+
+// Pruner returns what knows the resources that the catalog has dropped.
+func (e *Engine) Pruner() *prune.Pruner {
+	return &prune.Pruner{
+		Catalog:       e.catalog.Catalog,
+		Plan:          e.declared,
+		Target:        e.target,
+		Resource:      e.Resource,
+		Machine:       e.machine,
+		Reader:        e.reader,
+		StateDir:      e.StateDir(),
+		Applied:       e.applied(),
+		Judge:         e.Judge(),
+		Now:           e.now,
+		NewReader:     e.newReader,
+		Observer:      e.observerWith,
+		MayUse:        func(typ string) bool { return len(e.catalog.pluginProblems([]string{typ})) == 0 },
+		IsOn:          e.prunes(),
+		IsUndo:        e.config.Partial,
+		ReportsAccess: !e.config.Partial && !e.config.Image && e.tape == nil && e.patch == nil,
+		State:         &e.pruning,
 	}
 }

@@ -13,7 +13,7 @@ const AllPrivileges = confine.Firewall | confine.SetUser
 // Privileges returns the Linux capabilities that a check of this host needs besides reading files.
 func (e *Engine) Privileges() (needed confine.Extra) {
 	resources := slices.Clip(e.target.Resources)
-	remains, _ := e.droppedAccess() // Leftovers returns the error
+	remains, _ := e.Pruner().DroppedAccess() // Leftovers returns the error
 	for _, r := range remains {
 		resources = append(resources, r.Earlier)
 	}

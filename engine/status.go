@@ -7,11 +7,11 @@ import (
 	"slices"
 
 	"gyrum.ai/engine/apply"
+	"gyrum.ai/engine/baseline"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/engine/status"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/record/leftover"
 	"gyrum.ai/internal/system/fsys"
 )
 
@@ -136,25 +136,19 @@ func (e *Engine) remember(system fsys.FS, run status.Run, report *drift.Report, 
 
 	differs := func(it drift.Item) bool { return it.Severity != drift.SeverityWarn }
 	if !apply && whole && !slices.ContainsFunc(report.Items, differs) {
-		e.logError(e.recordMatchedAccess(system))
+		e.logError(e.Pruner().RecordMatchedAccess(system))
 	}
 	return e.rememberAccess(system)
 }
 
 // rememberAccess adds the dropped access that still works to the status, where it is seen after a check that nobody has watched.
 func (e *Engine) rememberAccess(system fsys.FS) error {
-	var left leftover.Report
-	remains, err := e.droppedAccess()
-	fields, unread := e.droppedFields()
-	err = errors.Join(err, unread)
-	if len(remains)+len(fields) > 0 {
-		left, err = e.Leftovers(context.Background())
-	}
+	access, err := e.Pruner().WorkingAccess(context.Background())
 	if err != nil {
 		e.logError(err) // the status keeps what it knew
 		return nil
 	}
-	return status.RecordDroppedAccess(system, e.StateDir(), left.Access)
+	return status.RecordDroppedAccess(system, e.StateDir(), access)
 }
 
 // checked returns the resources that a check with this selection looks at. whole reports whether these are all resources, apart from
@@ -169,4 +163,25 @@ func (e *Engine) checked(selection plan.Selection) (checked []drift.Resource, wh
 		whole = whole && keeps(r)
 	}
 	return checked, whole
+}
+
+// NeedsRecord reports whether an apply is due even without changes, because later plans would
+// otherwise prune by an outdated record, miss access that the catalog drops, or repeat the note
+// about a rotated answer, or because doctor would compare with outdated ports.
+func (e *Engine) NeedsRecord() bool {
+	system := e.machine.Reading().FS
+	seen, err := baseline.ReadDeclared(system, e.StateDir(), e.target.Host)
+	if err != nil {
+		return false
+	}
+
+	ctx := context.Background()
+	isRotated := func(r drift.Resource) bool { return e.hasRotatedAnswer(ctx, &r) }
+	if e.Pruner().IsCurrent(seen) && !slices.ContainsFunc(e.target.Resources, isRotated) && !e.hasOutdatedPorts(ctx) {
+		return false
+	}
+
+	last, err := journal.LastApply(system, e.StateDir())
+	hasRun := err == nil && last != "" // without a run, gyrum has created nothing
+	return hasRun || len(e.Pruner().UnrecordedAccess(seen)) > 0
 }

@@ -69,8 +69,8 @@ func (r *run) writeCleanup(ctx context.Context, dir string) (*undo.Cleanup, undo
 	}
 	hasContent, done := host.ContentTest(r.files(), r.Config.StateDir)
 	defer done()
-	applied := e.Applied() // it keeps the types after the engine is closed
-	result, err := applied.WriteCleanup(dir, e.Target().Host, logs, e.Target().Resources, e.Declared(), hasContent)
+	applied := e.Pruner().Applied // it keeps the types after the engine is closed
+	result, err := applied.WriteCleanup(dir, e.Target().Host, logs, e.Target().Resources, e.Pruner().Declared(), hasContent)
 	if err == nil { // the journal records the commit that has dropped the resources
 		err = os.WriteFile(filepath.Join(dir, catalog.RevisionFile), []byte(e.Catalog().Revision), 0o600)
 	}

@@ -23,7 +23,7 @@ func (s *sequence) judgeConvergence() {
 		s.Fatal(err)
 	}
 	defer e.Close()
-	left, err := e.Leftovers(s.Context())
+	left, err := e.Pruner().Leftovers(s.Context())
 	if err != nil {
 		s.Fatal(err)
 	}

@@ -198,7 +198,7 @@ func (s *site) wantLeft(want string) {
 	e, err := engine.Open(s.config())
 	s.must(err)
 	defer e.Close()
-	left, err := e.Leftovers(s.t.Context())
+	left, err := e.Pruner().Leftovers(s.t.Context())
 	s.must(err)
 	if got := strings.ReplaceAll(strings.Join(left.Dropped, ", "), s.root, "@"); got != want {
 		s.t.Fatalf("%q is left, want %q", got, want)
@@ -383,7 +383,7 @@ func TestPruningStopsOnlyTheUnitsThatGyrumStarted(t *testing.T) {
 			b.t.Fatal(err)
 		}
 		defer e.Close()
-		left, err := e.Leftovers(b.t.Context())
+		left, err := e.Pruner().Leftovers(b.t.Context())
 		if err != nil || len(left.Access) != 1 || left.Access[0].ID != "systemd_unit:"+changetest.App {
 			b.t.Errorf("a check must name the unit that still runs: %+v, %v", left, err)
 		}

@@ -33,13 +33,13 @@ func (r *run) putBack(ctx context.Context, e *engine.Engine, result *apply.Resul
 	if hasStopped {
 		r.Observer.Note("checking whether something that was pruned must return; this can take half a minute")
 	}
-	inTheWay := e.ServicesInTheWay(ctx, result)
+	inTheWay := e.Pruner().ServicesInTheWay(ctx, result)
 	ctx = context.WithoutCancel(ctx) // Ctrl-C ends only the wait
 	isInTheWay := func(it drift.Item) bool { return slices.Contains(inTheWay, it.Resource.ID) }
 	stop := r.takeBack(ctx, result, isInTheWay)
 	r.Observer.List("These new services were stopped, so that the old ones can return:", stop.done)
 
-	standing := e.StandingRemovals(ctx, result)
+	standing := e.Pruner().StandingRemovals(ctx, result)
 	back := r.takeBack(ctx, result, func(it drift.Item) bool {
 		return it.Pruned != "" && !slices.Contains(standing, it.Resource.ID)
 	})
@@ -58,7 +58,7 @@ func (r *run) putBack(ctx context.Context, e *engine.Engine, result *apply.Resul
 	isBack := func(it drift.Item) bool { return isPrunedStop(it) && slices.Contains(back.done, it.Resource.ID) }
 	failed := slices.Concat(stop.failed, lost.failed)
 	if lost.first == nil && slices.ContainsFunc(result.Executed.Items, isBack) {
-		e.ForgetFailures(ctx, inTheWay)
+		e.Pruner().ForgetFailures(ctx, inTheWay)
 	} else {
 		again := r.takeBack(ctx, stop.first, isInTheWay)
 		r.Observer.List("These new services are again as the apply had left them:", again.done)

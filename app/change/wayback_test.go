@@ -74,7 +74,7 @@ func (b *bench) open() *engine.Engine {
 
 func (b *bench) leftovers() leftover.Report {
 	b.t.Helper()
-	left, err := b.open().Leftovers(b.t.Context())
+	left, err := b.open().Pruner().Leftovers(b.t.Context())
 	if err != nil {
 		b.t.Fatal(err)
 	}

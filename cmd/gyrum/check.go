@@ -202,10 +202,10 @@ func (p *program) noteKept(kept change.KeptEdits) {
 
 // leftovers returns the dropped access that still works, and with all the other dropped resources.
 func (p *program) leftovers(ctx context.Context, e *engine.Engine, all bool) leftover.Report {
-	if p.flags.image || (!all && !e.MayDropAccess()) {
+	if p.flags.image || (!all && !e.Pruner().MayDropAccess()) {
 		return leftover.Report{}
 	}
-	left, err := e.Leftovers(ctx)
+	left, err := e.Pruner().Leftovers(ctx)
 	if errors.Is(err, fs.ErrPermission) {
 		p.log("dropped resources are unknown: " + err.Error())
 	} else if err != nil {

@@ -117,7 +117,7 @@ func checkedStatus(ctx context.Context, c engine.Config) (now status.Status, err
 		now.Differences = status.After(nil, report)
 	}
 
-	left, unread := e.Leftovers(ctx)
+	left, unread := e.Pruner().Leftovers(ctx)
 	now.DroppedAccess = left.Access
 	if errors.Is(unread, fs.ErrPermission) { // only root can read those records
 		return now, unchecked

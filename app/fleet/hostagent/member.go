@@ -74,7 +74,7 @@ func newMember(c engine.Config, version string) (*member.Member, error) {
 		},
 		Patcher:        newPatcher(c),
 		Updates:        new(patch.UpdatesReader).Read,
-		Dropped:        (*engine.Engine).Dropped,
+		Dropped:        func(e *engine.Engine) ([]string, error) { return e.Pruner().Dropped() },
 		InstallSigners: agent.InstallSigners,
 		Applying:       func() bool { return local.State(c.StateDir).Applying() != nil },
 		Snapshot: func(ctx context.Context) verdict.Snapshot {

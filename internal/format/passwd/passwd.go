@@ -169,3 +169,6 @@ func parseID(what, field string) (uint32, error) {
 	}
 	return uint32(id), nil
 }
+
+// MaxFile is the size in bytes of the largest account file that is read.
+const MaxFile = 64 << 20

@@ -1,4 +1,4 @@
-package engine
+package prune
 
 import (
 	"encoding/json"
@@ -18,28 +18,25 @@ import (
 
 // A user's groups and password are access of their own. They stay when a manifest loses the field.
 
-// maxAccountFile is the size in bytes of the largest /etc/group or /etc/shadow that is read.
-const maxAccountFile = 64 << 20
-
 // droppedFields returns the groups and passwords that declared users have from earlier
 // declarations.
-func (e *Engine) droppedFields() (found []leftover.Access, err error) {
-	if !e.reportsAccess() {
+func (p *Pruner) droppedFields() (found []leftover.Access, err error) {
+	if !p.ReportsAccess {
 		return nil, nil
 	}
 
-	seen, err := baseline.ReadDeclared(e.machine.Reading().FS, e.StateDir(), e.target.Host)
+	seen, err := baseline.ReadDeclared(p.Machine.Reading().FS, p.StateDir, p.Target.Host)
 	if err != nil {
 		return nil, err
 	}
 
-	for i := range e.target.Resources {
-		user := &e.target.Resources[i]
+	for i := range p.Target.Resources {
+		user := &p.Target.Resources[i]
 		if seen.Access[user.ID] == nil || user.Pruned != "" || baseline.AccessOf(user) != baseline.Account {
 			continue
 		}
 
-		working, unread := e.workingFields(user, baseline.GrantedBy(seen.Access[user.ID]))
+		working, unread := p.workingFields(user, baseline.GrantedBy(seen.Access[user.ID]))
 		found = append(found, working...)
 		err = errors.Join(err, unread)
 	}
@@ -47,7 +44,7 @@ func (e *Engine) droppedFields() (found []leftover.Access, err error) {
 }
 
 // workingFields asks the host which of the earlier grants of a user work and are not declared.
-func (e *Engine) workingFields(user *drift.Resource, earlier baseline.Granted) (found []leftover.Access, err error) {
+func (p *Pruner) workingFields(user *drift.Resource, earlier baseline.Granted) (found []leftover.Access, err error) {
 	fields := canonical.Members(user.Declared)
 	isLocked := string(fields.Get("locked")) == "true"
 	hasDroppedGroups := len(earlier.Groups) > 0 && fields.Get("groups") == nil
@@ -56,7 +53,7 @@ func (e *Engine) workingFields(user *drift.Resource, earlier baseline.Granted) (
 		return nil, nil
 	}
 
-	login, err := e.shadowOf(user.Text("name"))
+	login, err := p.shadowOf(user.Text("name"))
 	staysExpired := login.Expired(time.Now()) && user.Text("expires") != "never"
 	if err != nil || staysExpired {
 		return nil, err
@@ -71,7 +68,7 @@ func (e *Engine) workingFields(user *drift.Resource, earlier baseline.Granted) (
 		return found, nil
 	}
 
-	dropped, others, err := e.splitGroups(user.Text("name"), earlier.Groups)
+	dropped, others, err := p.splitGroups(user.Text("name"), earlier.Groups)
 	if len(dropped) > 0 {
 		field := "membership in " + strings.Join(dropped, ", ")
 		revocation := "groups: [" + strings.Join(others, ", ") + "]"
@@ -82,14 +79,14 @@ func (e *Engine) workingFields(user *drift.Resource, earlier baseline.Granted) (
 
 // splitGroups returns those groups of a user that are among the earlier ones and that no resource
 // declares, and the user's other groups.
-func (e *Engine) splitGroups(user string, earlier []string) (dropped, others []string, err error) {
-	text, err := files.Own(e.machine.Reading().FS).Read(passwd.GroupsFile, maxAccountFile)
+func (p *Pruner) splitGroups(user string, earlier []string) (dropped, others []string, err error) {
+	text, err := files.Own(p.Machine.Reading().FS).Read(passwd.GroupsFile, passwd.MaxFile)
 	if err != nil {
 		return nil, nil, err
 	}
 
 	groups, err := passwd.ParseGroups(string(text))
-	declared := e.Declared()
+	declared := p.Declared()
 	for _, group := range groups {
 		switch {
 		case !slices.Contains(group.Members, user) || declared("", user+"#"+group.Name):
@@ -103,8 +100,8 @@ func (e *Engine) splitGroups(user string, earlier []string) (dropped, others []s
 }
 
 // shadowOf returns the zero value for a user without an entry in /etc/shadow.
-func (e *Engine) shadowOf(user string) (passwd.Shadow, error) {
-	text, err := files.Own(e.machine.Reading().FS).Read(passwd.ShadowFile, maxAccountFile)
+func (p *Pruner) shadowOf(user string) (passwd.Shadow, error) {
+	text, err := files.Own(p.Machine.Reading().FS).Read(passwd.ShadowFile, passwd.MaxFile)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return passwd.Shadow{}, err
 	}
@@ -114,11 +111,11 @@ func (e *Engine) shadowOf(user string) (passwd.Shadow, error) {
 // accountRecord returns the entry of baseline.Declared.Access for a user that has had an earlier
 // one.
 // isApplied is set at the end of an apply, when the host has the declared password.
-func (e *Engine) accountRecord(user *drift.Resource, earlier json.RawMessage, isApplied bool) json.RawMessage {
+func (p *Pruner) accountRecord(user *drift.Resource, earlier json.RawMessage, isApplied bool) json.RawMessage {
 	granted := baseline.GrantedBy(earlier)
 	if canonical.Members(user.Declared).Get("password") != nil {
 		granted.Password = baseline.AnyPassword
-		login, err := e.shadowOf(user.Text("name"))
+		login, err := p.shadowOf(user.Text("name"))
 		if isApplied && err == nil {
 			granted.Password = canonical.Digest([]byte(strings.TrimLeft(login.Hash, "!")))
 		}

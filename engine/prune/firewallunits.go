@@ -1,4 +1,4 @@
-package engine
+package prune
 
 import (
 	"path"
@@ -21,8 +21,8 @@ const longestScript = 1 << 20
 
 // firewallUsers returns the ids of the pruned oneshot services whose ExecStop= changes the
 // firewall, and, if there is one, those of the commands that visibly change it too.
-func (e *Engine) firewallUsers(resources []drift.Resource) map[string]bool {
-	tree := files.Own(e.machine.Reading().FS)
+func (p *Pruner) firewallUsers(resources []drift.Resource) map[string]bool {
+	tree := files.Own(p.Machine.Reading().FS)
 	users := map[string]bool{}
 	for i := range resources {
 		r := &resources[i]

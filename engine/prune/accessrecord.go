@@ -1,4 +1,4 @@
-package engine
+package prune
 
 import (
 	"context"
@@ -18,14 +18,14 @@ import (
 
 // accessToRecord returns baseline.Declared.Access for the present catalog. If observe is set, it
 // omits the dropped access that is gone.
-func (e *Engine) accessToRecord(ctx context.Context, observe bool) (map[string]json.RawMessage, error) {
+func (p *Pruner) accessToRecord(ctx context.Context, observe bool) (map[string]json.RawMessage, error) {
 	var remains []undo.Remains
 	var effects []effect
 	var err error
 	if observe {
-		remains, effects, err = e.observeAccess(ctx)
+		remains, effects, err = p.observeAccess(ctx)
 	} else {
-		remains, err = e.droppedAccess()
+		remains, err = p.DroppedAccess()
 	}
 
 	access := map[string]json.RawMessage{}
@@ -36,13 +36,13 @@ func (e *Engine) accessToRecord(ctx context.Context, observe bool) (map[string]j
 		}
 	}
 
-	seen, _ := baseline.ReadDeclared(e.machine.Reading().FS, e.StateDir(), e.target.Host) // a damaged file is replaced
-	for i := range e.declared.Resources {
-		r := &e.declared.Resources[i]
+	seen, _ := baseline.ReadDeclared(p.Machine.Reading().FS, p.StateDir, p.Target.Host) // a damaged file is replaced
+	for i := range p.Plan.Resources {
+		r := &p.Plan.Resources[i]
 		switch baseline.AccessOf(r) {
 		case baseline.NoAccess:
 		case baseline.Account:
-			access[r.ID] = e.accountRecord(r, seen.Access[r.ID], observe)
+			access[r.ID] = p.accountRecord(r, seen.Access[r.ID], observe)
 		default:
 			access[baseline.KeyOf(r)] = r.View
 		}
@@ -51,9 +51,9 @@ func (e *Engine) accessToRecord(ctx context.Context, observe bool) (map[string]j
 }
 
 // hasRecordedAccess reports whether a record has all access that the catalog declares.
-func (e *Engine) hasRecordedAccess(seen *baseline.Declared) bool {
-	for i := range e.declared.Resources {
-		r := &e.declared.Resources[i]
+func (p *Pruner) hasRecordedAccess(seen *baseline.Declared) bool {
+	for i := range p.Plan.Resources {
+		r := &p.Plan.Resources[i]
 		access := baseline.AccessOf(r)
 		if access == baseline.NoAccess {
 			continue
@@ -64,40 +64,40 @@ func (e *Engine) hasRecordedAccess(seen *baseline.Declared) bool {
 			return false
 		}
 	}
-	return len(seen.FileKeys.With(e.declared.Resources)) == len(seen.FileKeys)
+	return len(seen.FileKeys.With(p.Plan.Resources)) == len(seen.FileKeys)
 }
 
-// unrecordedAccess returns the declared resources that let somebody in, and that a record lacks or
+// UnrecordedAccess returns the declared resources that let somebody in, and that a record lacks or
 // may not prune yet.
-func (e *Engine) unrecordedAccess(seen *baseline.Declared) (lacking []drift.Resource) {
-	for i := range e.declared.Resources {
-		r := &e.declared.Resources[i]
+func (p *Pruner) UnrecordedAccess(seen *baseline.Declared) (lacking []drift.Resource) {
+	for i := range p.Plan.Resources {
+		r := &p.Plan.Resources[i]
 		access := baseline.AccessOf(r)
 		if access == baseline.NoAccess || access == baseline.RunningUnit {
 			continue
 		}
 
 		key := baseline.KeyOf(r)
-		if seen.Access[key] == nil || (e.prunes() && access == baseline.SSHKey && !seen.Prunable[key].Revocable) {
+		if seen.Access[key] == nil || (p.IsOn && access == baseline.SSHKey && !seen.Prunable[key].Revocable) {
 			lacking = append(lacking, *r)
 		}
 	}
 	return lacking
 }
 
-// recordMatchedAccess is for a saved check without differences. A hub applies nothing to such a
+// RecordMatchedAccess is for a saved check without differences. A hub applies nothing to such a
 // host, which would otherwise never learn of access that needs no change. It allows no removal.
-func (e *Engine) recordMatchedAccess(system fsys.FS) error {
-	seen, err := baseline.ReadDeclared(system, e.StateDir(), e.target.Host)
-	lacking := slices.DeleteFunc(e.unrecordedAccess(seen), func(r drift.Resource) bool {
+func (p *Pruner) RecordMatchedAccess(system fsys.FS) error {
+	seen, err := baseline.ReadDeclared(system, p.StateDir, p.Target.Host)
+	lacking := slices.DeleteFunc(p.UnrecordedAccess(seen), func(r drift.Resource) bool {
 		return seen.Access[baseline.KeyOf(&r)] != nil
 	})
-	if err != nil || len(lacking) == 0 || !e.reportsAccess() {
+	if err != nil || len(lacking) == 0 || !p.ReportsAccess {
 		return err
 	}
 
-	last, err := journal.Load(system, e.StateDir())
-	if err != nil || (last.Host != "" && last.Host != e.target.Host) { // the record is about that other host
+	last, err := journal.Load(system, p.StateDir)
+	if err != nil || (last.Host != "" && last.Host != p.Target.Host) { // the record is about that other host
 		return err
 	}
 
@@ -110,34 +110,34 @@ func (e *Engine) recordMatchedAccess(system fsys.FS) error {
 		next := *seen
 		next.Access = merged(added, seen.Access)
 		next.FileKeys = seen.FileKeys.With(lacking)
-		next.Owners = e.nextOwners(seen.Owners, lacking)
+		next.Owners = p.nextOwners(seen.Owners, lacking)
 		return &next
 	}
-	return baseline.UpdateDeclared(system, e.StateDir(), e.target.Host, addLacking)
+	return baseline.UpdateDeclared(system, p.StateDir, p.Target.Host, addLacking)
 }
 
-// recordAccess is for an adopt. It adds the access that the catalog declares to the record, which
+// RecordAdoptedAccess is for an adopt. It adds the access that the catalog declares to the record, which
 // may be about another catalog. What a catalog without an id has applied stays with that one.
-func (e *Engine) recordAccess(ctx context.Context, wasApplied func(*drift.Resource) bool) error {
-	access, unread := e.accessToRecord(ctx, false)
+func (p *Pruner) RecordAdoptedAccess(ctx context.Context, wasApplied func(*drift.Resource) bool) error {
+	access, unread := p.accessToRecord(ctx, false)
 	addAccess := func(seen *baseline.Declared) *baseline.Declared {
 		next := *seen
 		next.Access = merged(seen.Access, access)
-		next.FileKeys = seen.FileKeys.With(e.declared.Resources)
-		taken := slices.DeleteFunc(slices.Clone(e.declared.Resources), func(r drift.Resource) bool {
+		next.FileKeys = seen.FileKeys.With(p.Plan.Resources)
+		taken := slices.DeleteFunc(slices.Clone(p.Plan.Resources), func(r drift.Resource) bool {
 			return wasApplied(&r) && seen.Owners[baseline.KeyOf(&r)] == ""
 		})
-		next.Owners = e.nextOwners(seen.Owners, taken)
-		e.addRevocable(&next, taken)
+		next.Owners = p.nextOwners(seen.Owners, taken)
+		p.addRevocable(&next, taken)
 		return &next
 	}
 
-	err := baseline.UpdateDeclared(e.machine.Writing().FS, e.StateDir(), e.target.Host, addAccess)
+	err := baseline.UpdateDeclared(p.Machine.Writing().FS, p.StateDir, p.Target.Host, addAccess)
 	return errors.Join(unread, err)
 }
 
 // addRevocable lets later applies prune the SSH keys among some resources.
-func (e *Engine) addRevocable(record *baseline.Declared, resources []drift.Resource) {
+func (p *Pruner) addRevocable(record *baseline.Declared, resources []drift.Resource) {
 	prunable := map[string]baseline.Prunable{}
 	maps.Copy(prunable, record.Prunable)
 	for i := range resources {
@@ -148,8 +148,8 @@ func (e *Engine) addRevocable(record *baseline.Declared, resources []drift.Resou
 	}
 
 	record.Prunable = prunable
-	if e.catalog.ID() == "" && record.Roles == nil {
-		record.Roles = e.roleNames()
+	if p.Catalog.ID() == "" && record.Roles == nil {
+		record.Roles = p.roleNames()
 	}
 }
 

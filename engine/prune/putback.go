@@ -1,4 +1,4 @@
-package engine
+package prune
 
 import (
 	"context"
@@ -21,32 +21,32 @@ const successorPatience = 20 * time.Second
 
 // StandingRemovals returns the ids of those removals of a failed apply that have nothing to do with
 // its failure. The other removals are to be put back. Stop what ServicesInTheWay names first.
-func (e *Engine) StandingRemovals(ctx context.Context, result *apply.Result) (ids []string) {
+func (p *Pruner) StandingRemovals(ctx context.Context, result *apply.Result) (ids []string) {
 	if result.After == nil {
 		return nil
 	}
 
 	unfinished := unfinishedItems(result)
 	hasLostReplacement := slices.ContainsFunc(result.Executed.Items, func(it drift.Item) bool {
-		return e.wasToStart(it) && hasFailed(result, it.Resource.ID)
+		return p.wasToStart(it) && hasFailed(result, it.Resource.ID)
 	})
 
 	var standing []drift.Item
 	var returning []string // paths
-	backends := e.returningServices(result)
+	backends := p.returningServices(result)
 	down := slices.Concat(servicesDown(result.After), slices.Collect(maps.Values(backends)))
 	for _, it := range drift.Begun(result.Executed.Items) {
 		if it.Pruned == "" {
 			continue
 		}
 
-		r := drift.Lookup(e.Resource).OfItem(it)
-		isConcerned := func(other drift.Item) bool { return e.concerns(ctx, other, it) }
-		mayHaveNeeded := func(service string) bool { return r.PrunedLast || e.Judge().BelongsTo(ctx, it, service) }
+		r := p.Resource.OfItem(it)
+		isConcerned := func(other drift.Item) bool { return p.concerns(ctx, other, it) }
+		mayHaveNeeded := func(service string) bool { return r.PrunedLast || p.Judge.BelongsTo(ctx, it, service) }
 		_, isBackend := backends[r.ID]
 		isNeeded := slices.ContainsFunc(unfinished, isConcerned) || slices.ContainsFunc(down, mayHaveNeeded)
 		if isBackend || !isService(&r) && (isNeeded || hasLostReplacement) {
-			returning = append(returning, e.pathOfItem(it))
+			returning = append(returning, p.pathOfItem(it))
 		} else {
 			standing = append(standing, it)
 		}
@@ -54,7 +54,7 @@ func (e *Engine) StandingRemovals(ctx context.Context, result *apply.Result) (id
 
 	// A directory returns with its files, and a file with its directory.
 	for _, it := range standing {
-		own := e.pathOfItem(it)
+		own := p.pathOfItem(it)
 		isNested := func(other string) bool { return subpath.Within(own, other) || subpath.Within(other, own) }
 		if !slices.ContainsFunc(returning, isNested) {
 			ids = append(ids, it.Resource.ID)
@@ -65,7 +65,7 @@ func (e *Engine) StandingRemovals(ctx context.Context, result *apply.Result) (id
 
 // ServicesInTheWay returns the ids of the new units and projects of a failed apply that have to stop
 // before the old ones return. It may wait for the new ones to listen.
-func (e *Engine) ServicesInTheWay(ctx context.Context, result *apply.Result) (ids []string) {
+func (p *Pruner) ServicesInTheWay(ctx context.Context, result *apply.Result) (ids []string) {
 	ctx, cancel := context.WithTimeout(ctx, successorPatience)
 	defer cancel()
 
@@ -74,8 +74,8 @@ func (e *Engine) ServicesInTheWay(ctx context.Context, result *apply.Result) (id
 	var needed []string // by the services that work
 	for _, it := range executed {
 		if it.Action.Verb == drift.Start && !hasFailed(result, it.Resource.ID) {
-			mayHaveMovedClient = mayHaveMovedClient || !e.wasToStart(it)
-			needed = append(needed, e.Applied().StartedBy(unitOf(it))...)
+			mayHaveMovedClient = mayHaveMovedClient || !p.wasToStart(it)
+			needed = append(needed, p.Applied.StartedBy(unitOf(it))...)
 		}
 	}
 
@@ -84,7 +84,7 @@ func (e *Engine) ServicesInTheWay(ctx context.Context, result *apply.Result) (id
 			continue // the apply itself starts a declared unit again
 		}
 
-		was := e.pruning.switched[old.Resource.ID]
+		was := p.State.switched[old.Resource.ID]
 		isUnreplaced := hasFailed(result, old.Successors...)
 		mayReturn := isUnreplaced
 		var inTheWay []string
@@ -94,10 +94,10 @@ func (e *Engine) ServicesInTheWay(ctx context.Context, result *apply.Result) (id
 			}
 			works := !hasFailed(result, it.Resource.ID)
 			if works && (!isUnreplaced || mayHaveMovedClient) {
-				e.awaitListener(ctx, it, was)
+				p.awaitListener(ctx, it, was)
 			}
 
-			listeners, isWorker := e.listenersOf(it)
+			listeners, isWorker := p.listenersOf(it)
 			isBeside := len(listeners) > 0 && len(was.addresses) > 0 && !was.isTaken(listeners)
 			switch {
 			case works && was.isTaken(listeners):
@@ -116,20 +116,20 @@ func (e *Engine) ServicesInTheWay(ctx context.Context, result *apply.Result) (id
 }
 
 // ForgetFailures clears the failures of stopped units, so that they are new to the next apply.
-func (e *Engine) ForgetFailures(ctx context.Context, ids []string) {
+func (p *Pruner) ForgetFailures(ctx context.Context, ids []string) {
 	for _, id := range ids {
-		r, _ := e.Resource(id)
-		_ = e.machine.Writing().Units.ResetFailed(ctx, r.Text("name")) // systemd knows no project or unloaded unit
+		r, _ := p.Resource(id)
+		_ = p.Machine.Writing().Units.ResetFailed(ctx, r.Text("name")) // systemd knows no project or unloaded unit
 	}
 }
 
 // awaitListener keeps an old service from taking its address from a successor that starts slowly.
-func (e *Engine) awaitListener(ctx context.Context, it drift.Item, old switched) {
-	r := drift.Lookup(e.Resource).OfItem(it)
+func (p *Pruner) awaitListener(ctx context.Context, it drift.Item, old switched) {
+	r := p.Resource.OfItem(it)
 	mayBeStarting := path.Ext(unitOf(it)) == ".service" && r.Field("health") == nil
 	for mayBeStarting && len(old.addresses) > 0 && ctx.Err() == nil {
-		_, isWorker := e.listenersOf(it)
-		if !isWorker || old.isTaken(e.sockets().Listeners()) {
+		_, isWorker := p.listenersOf(it)
+		if !isWorker || old.isTaken(p.sockets().Listeners()) {
 			return
 		}
 		time.Sleep(250 * time.Millisecond)
@@ -137,20 +137,20 @@ func (e *Engine) awaitListener(ctx context.Context, it drift.Item, old switched)
 }
 
 // returningServices returns the names of the pruned units and projects that are to return, by id.
-func (e *Engine) returningServices(result *apply.Result) map[string]string {
+func (p *Pruner) returningServices(result *apply.Result) map[string]string {
 	names := map[string]string{}
-	listeners := e.sockets().Listeners()
+	listeners := p.sockets().Listeners()
 
 	// systemd starts what a returning unit pulls in. Without a record, no later apply would stop that.
 	var pulledIn []string
 	for _, it := range result.After.Items {
 		if drift.IsDown(it.Reason.Code) {
-			pulledIn = append(pulledIn, e.Applied().StartedBy(unitOf(it))...)
+			pulledIn = append(pulledIn, p.Applied.StartedBy(unitOf(it))...)
 		}
 	}
-	for range e.pruning.switched {
+	for range p.State.switched {
 		for _, it := range drift.Begun(result.Executed.Items) {
-			was := e.pruning.switched[it.Resource.ID]
+			was := p.State.switched[it.Resource.ID]
 			hasNoSuccessor := was.wasAtWork && len(it.Successors) == 0
 			isMissed := len(was.addresses) > 0 || hasNoSuccessor || hasFailed(result, it.Successors...)
 			returns := isMissed && !was.isTaken(listeners) || slices.Contains(pulledIn, unitOf(it))
@@ -215,33 +215,33 @@ func servicesDown(after *drift.Report) (services []string) {
 }
 
 // wasToStart reports whether an item is about a unit or a project that is to run, and did not.
-func (e *Engine) wasToStart(it drift.Item) bool {
-	r := drift.Lookup(e.Resource).OfItem(it)
+func (p *Pruner) wasToStart(it drift.Item) bool {
+	r := p.Resource.OfItem(it)
 	return isService(&r) && drift.IsToStart(r.Text("state"), it.Observed)
 }
 
 // concerns reports whether an item is at or below the path of a removal, or is about a service that
 // reads that path.
-func (e *Engine) concerns(ctx context.Context, it, removal drift.Item) bool {
-	r := drift.Lookup(e.Resource).OfItem(it)
+func (p *Pruner) concerns(ctx context.Context, it, removal drift.Item) bool {
+	r := p.Resource.OfItem(it)
 	kind, name := r.Owned()
-	removed := e.pathOfItem(removal)
+	removed := p.pathOfItem(removal)
 	switch {
 	case it.Resource.ID == removal.Resource.ID || slices.Contains(it.BecauseOf, removal.Resource.ID):
 		return true
 	case kind == drift.Unit:
-		return it.HasInput(removal) || e.Judge().BelongsTo(ctx, removal, name)
+		return it.HasInput(removal) || p.Judge.BelongsTo(ctx, removal, name)
 	case livestate.IsProject(&r):
 		return subpath.Below(removed, r.Text("path"))
 	case !kind.IsPath() || removed == "":
 		return false
 	}
-	return subpath.Within(name, removed) || host.AreTestedTogether(ctx, e.reader, name, removed)
+	return subpath.Within(name, removed) || host.AreTestedTogether(ctx, p.Reader, name, removed)
 }
 
 // pathOfItem returns the path that the resource of an item owns, or "".
-func (e *Engine) pathOfItem(it drift.Item) string {
-	r := drift.Lookup(e.Resource).OfItem(it)
+func (p *Pruner) pathOfItem(it drift.Item) string {
+	r := p.Resource.OfItem(it)
 	kind, name := r.Owned()
 	if !kind.IsPath() {
 		return ""

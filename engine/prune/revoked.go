@@ -1,4 +1,4 @@
-package engine
+package prune
 
 import (
 	"context"
@@ -20,13 +20,13 @@ import (
 // Access can outlast its revocation: as a copy of a key in another account, or as an open session.
 
 // accessOfCopy describes remains that are a copy of a key.
-func (e *Engine) accessOfCopy(r undo.Remains) leftover.Access {
+func (p *Pruner) accessOfCopy(r undo.Remains) leftover.Access {
 	access := leftover.Access{
 		ID: r.Earlier.ID, Opens: r.Copy.Account, KeyFile: r.Copy.File,
 		IsInFile: r.Copy.IsShared, IsUnverified: r.Copy.Line == "", IsLastLogin: r.IsLastLogin,
 	}
 
-	now, _ := e.Resource(access.ID) // a missing one has no key
+	now, _ := p.Resource(access.ID) // a missing one has no key
 	present := sshdconfig.KeyBlob(now.Text("key"))
 	if present != "" && present != sshdconfig.KeyBlob(r.Earlier.Text("key")) {
 		access.EarlierKey = r.Earlier.Text("key")
@@ -36,7 +36,7 @@ func (e *Engine) accessOfCopy(r undo.Remains) leftover.Access {
 
 // ignoredCopies returns the indexes of those copies among some remains that sshd would ignore if
 // they were declared, as it does one in RevokedKeys.
-func (e *Engine) ignoredCopies(ctx context.Context, remains []undo.Remains, copies []int) (ignored []int) {
+func (p *Pruner) ignoredCopies(ctx context.Context, remains []undo.Remains, copies []int) (ignored []int) {
 	var keys []drift.Resource
 	var asked []int
 	for _, i := range copies {
@@ -54,7 +54,7 @@ func (e *Engine) ignoredCopies(ctx context.Context, remains []undo.Remains, copi
 		asked = append(asked, i)
 	}
 
-	for n, look := range e.observeEarlier(ctx, keys) {
+	for n, look := range p.observeEarlier(ctx, keys) {
 		if look.decision != nil &&
 			slices.Contains([]string{drift.KeyIgnored, drift.Overruled}, look.decision.Reason.Code) {
 			ignored = append(ignored, asked[n])
@@ -69,8 +69,8 @@ var loginService = lazy.Regexp(`/(sshd?|(serial-|container-)?getty)(@[^/]*)?\.se
 
 // openSession returns the access of a dropped user who is still logged in. The user's services and
 // cron jobs are no session, and neither is a lingering user manager.
-func (e *Engine) openSession(user *drift.Resource) (found []leftover.Access) {
-	accounts := e.machine.Reading().Accounts
+func (p *Pruner) openSession(user *drift.Resource) (found []leftover.Access) {
+	accounts := p.Machine.Reading().Accounts
 	live, hasProcesses := accounts.(interface {
 		ProcessGroups(uid uint32) map[string][]uint32
 	})

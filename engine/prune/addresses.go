@@ -1,4 +1,4 @@
-package engine
+package prune
 
 import (
 	"maps"
@@ -17,8 +17,8 @@ type sockets interface {
 	SocketsOf(unit string) map[string]bool
 }
 
-func (e *Engine) sockets() sockets {
-	if model, ok := e.machine.(sockets); ok {
+func (p *Pruner) sockets() sockets {
+	if model, ok := p.Machine.(sockets); ok {
 		return model
 	}
 	return ports.Local{}
@@ -33,11 +33,11 @@ type switched struct {
 	wasAtWork bool
 }
 
-// watchAddresses precedes a group of actions, and its result follows them.
-func (e *Engine) watchAddresses(actions []drift.ApplyInput) (after func()) {
+// WatchAddresses precedes a group of actions, and its result follows them.
+func (p *Pruner) WatchAddresses(actions []drift.ApplyInput) (after func()) {
 	first := &actions[0].Resource
 	isStop := first.Pruned != "" && actions[0].Action.Verb == drift.Stop
-	isNewProject := len(e.pruning.switched) > 0 && livestate.IsProject(first)
+	isNewProject := len(p.State.switched) > 0 && livestate.IsProject(first)
 	if !isStop && !isNewProject {
 		return func() {}
 	}
@@ -46,20 +46,20 @@ func (e *Engine) watchAddresses(actions []drift.ApplyInput) (after func()) {
 	isOwned := map[string]bool{}
 	for _, a := range actions {
 		_, name := a.Resource.Owned()
-		own[a.Resource.ID] = e.sockets().SocketsOf(strings.Replace(name, ".socket", ".service", 1))
+		own[a.Resource.ID] = p.sockets().SocketsOf(strings.Replace(name, ".socket", ".service", 1))
 		maps.Copy(isOwned, own[a.Resource.ID])
 	}
-	with := e.sockets().Listeners()
+	with := p.sockets().Listeners()
 
 	return func() {
-		without := e.sockets().Listeners()
+		without := p.sockets().Listeners()
 		if !isStop {
 			with, without = without, with
 		}
 		for _, a := range actions {
 			_, name := a.Resource.Owned()
-			seen := switched{addresses: map[string]bool{}, others: with, pullsIn: e.Applied().StartedBy(name)}
-			seen.wasAtWork = drift.IsRunning(a.Observation.Observed) && !e.isFinishedJob(name)
+			seen := switched{addresses: map[string]bool{}, others: with, pullsIn: p.Applied.StartedBy(name)}
+			seen.wasAtWork = drift.IsRunning(a.Observation.Observed) && !p.isFinishedJob(name)
 			indirect := map[string]bool{} // those of Docker, systemd, or a unit that requires this one
 			for inode, address := range with {
 				switch {
@@ -73,15 +73,15 @@ func (e *Engine) watchAddresses(actions []drift.ApplyInput) (after func()) {
 			if len(seen.addresses) == 0 {
 				seen.addresses = indirect
 			}
-			e.pruning.switched[a.Resource.ID] = seen
+			p.State.switched[a.Resource.ID] = seen
 		}
 	}
 }
 
 // isFinishedJob reports whether a unit is a command, such as an import, that a start would repeat.
 // One with ExecStop, such as a firewall, keeps something in effect. Its file must still exist.
-func (e *Engine) isFinishedJob(name string) bool {
-	units := livestate.PresentUnits(files.Own(e.machine.Reading().FS))
+func (p *Pruner) isFinishedJob(name string) bool {
+	units := livestate.PresentUnits(files.Own(p.Machine.Reading().FS))
 	settings, _ := units.Find(name).Settings() // an unreadable unit cannot return
 	return settings.Last("Service", "Type") == "oneshot" && settings.Last("Service", "ExecStop") == ""
 }
@@ -97,12 +97,12 @@ func (s switched) isTaken(listeners map[string]string) bool {
 }
 
 // listenersOf returns the listeners of a new unit or project, and whether it works without any.
-func (e *Engine) listenersOf(it drift.Item) (listeners map[string]string, isWorker bool) {
+func (p *Pruner) listenersOf(it drift.Item) (listeners map[string]string, isWorker bool) {
 	name := unitOf(it)
-	own := e.sockets().SocketsOf(name)
-	listeners = e.sockets().Listeners()
+	own := p.sockets().SocketsOf(name)
+	listeners = p.sockets().Listeners()
 	maps.DeleteFunc(listeners, func(inode, address string) bool {
-		return !own[inode] && !e.pruning.switched[it.Resource.ID].addresses[address]
+		return !own[inode] && !p.State.switched[it.Resource.ID].addresses[address]
 	})
 	mayWork := name == "" || path.Ext(name) == ".timer" || path.Ext(name) == ".service" && own != nil
 	return listeners, mayWork && len(listeners) == 0

@@ -1,4 +1,4 @@
-package engine
+package prune
 
 import (
 	"maps"
@@ -13,26 +13,26 @@ import (
 const severalOwners = "*"
 
 // isOfOtherCatalog reports whether another catalog owns the thing with one of the names of baseline.Declared.Owners.
-func (e *Engine) isOfOtherCatalog(owners map[string]string, name string) bool {
-	return owners[name] != "" && owners[name] != e.catalog.ID()
+func (p *Pruner) isOfOtherCatalog(owners map[string]string, name string) bool {
+	return owners[name] != "" && owners[name] != p.Catalog.ID()
 }
 
 // owners returns baseline.Declared.Owners.
-func (e *Engine) owners() map[string]string {
-	if e.machine == nil {
+func (p *Pruner) owners() map[string]string {
+	if p.Machine == nil {
 		return nil
 	}
-	seen, _ := baseline.ReadDeclared(e.machine.Reading().FS, e.StateDir(), e.target.Host) // pruning and the report of access return the error
+	seen, _ := baseline.ReadDeclared(p.Machine.Reading().FS, p.StateDir, p.Target.Host) // pruning and the report of access return the error
 	return seen.Owners
 }
 
 // nextOwners returns the owners once this catalog has taken some of its resources. A catalog without an id leaves its things without one.
-func (e *Engine) nextOwners(owners map[string]string, taken []drift.Resource) map[string]string {
-	id := e.catalog.ID()
+func (p *Pruner) nextOwners(owners map[string]string, taken []drift.Resource) map[string]string {
+	id := p.Catalog.ID()
 	if id == "" && len(owners) == 0 {
 		return nil
 	}
-	names := e.namesOf(taken)
+	names := p.namesOf(taken)
 	for i := range taken {
 		names[baseline.KeyOf(&taken[i])] = isWhole
 	}
@@ -40,7 +40,7 @@ func (e *Engine) nextOwners(owners map[string]string, taken []drift.Resource) ma
 	maps.Copy(next, owners)
 	for name, share := range names {
 		switch {
-		case share == isPart && e.isOfOtherCatalog(owners, name):
+		case share == isPart && p.isOfOtherCatalog(owners, name):
 			next[name] = severalOwners
 		case id == "":
 			delete(next, name)
