@@ -8,6 +8,7 @@ import (
 	"gyrum.ai/engine/apply"
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/journal"
+	"gyrum.ai/engine/patch"
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/engine/plugin"
 	"gyrum.ai/engine/status"
@@ -80,7 +81,7 @@ func (e *Engine) Apply(ctx context.Context, o ApplyOptions) (*apply.Result, erro
 type executor struct {
 	*host.Writer
 	request host.Request
-	patch   *patching
+	patch   *patch.Planned
 	engine  *Engine
 }
 

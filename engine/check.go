@@ -19,6 +19,16 @@ import (
 	"gyrum.ai/internal/drift"
 )
 
+// These are the types of a report, which a program outside this module could not name otherwise.
+type (
+	Report      = drift.Report
+	Item        = drift.Item
+	Action      = drift.Action
+	Verb        = drift.Verb
+	ResourceRef = drift.ResourceRef
+	Reason      = drift.Reason
+)
+
 // CheckOptions are the options of a check.
 type CheckOptions struct {
 	Selection plan.Selection

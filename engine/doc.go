@@ -2,7 +2,9 @@
 // starts with Open, which joins a catalog, the plugins and a machine.
 //
 // The work itself is done in the packages below: catalog reads and validates, plan observes and plans, apply executes, journal
-// records. The engine prints nothing. If the catalog has mistakes, Open returns a *CatalogError with the findings.
+// records. [Engine.Judge] and [Engine.Pruner] hand out the subjects around an apply.
+//
+// The engine prints nothing. If the catalog has mistakes, Open returns a *CatalogError with the findings.
 //
 // # Supported names
 //
@@ -10,10 +12,10 @@
 //
 //   - [Open], and [Config] with Catalog, Host and Plugins
 //   - [Engine.Check] with [CheckOptions], and [Engine.Close]
-//   - Items of the report, with Action.Verb, Resource.ID and Reason.Text
+//   - Items of the [Report], with Action.Verb, Resource.ID and Reason.Text
 //   - Modules of gyrum.ai/plugins
 //   - ServeModule of gyrum.ai/engine/plugin
 //
-// Every other exported name of this module serves gyrum's own programs, and may change in any
+// Every other exported name of the module serves gyrum's own programs, and may change in any
 // release.
 package engine

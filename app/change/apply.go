@@ -15,6 +15,7 @@ import (
 	"gyrum.ai/engine/apply"
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/journal"
+	"gyrum.ai/engine/patch"
 	"gyrum.ai/engine/undo"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/record/verdict"
@@ -249,7 +250,7 @@ func (r *run) finish(ctx context.Context, e *engine.Engine) error {
 	if isIdle && r.ifIdle != nil && r.outcome.Remains() == "" {
 		return r.ifIdle
 	}
-	if (r.Kind == Apply || r.Kind == Cleanup) && !r.Config.Image && engine.UnfinishedPatch(e.StateDir()) {
+	if (r.Kind == Apply || r.Kind == Cleanup) && !r.Config.Image && patch.Unfinished(e.StateDir()) {
 		r.Observer.Note("the last patch did not finish, so services may still use replaced libraries; run %s", advice.Command("patch"))
 	}
 	r.Observer.Finished(&r.outcome)

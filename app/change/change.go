@@ -14,6 +14,7 @@ import (
 	"gyrum.ai/engine/apply"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/journal"
+	"gyrum.ai/engine/patch"
 	"gyrum.ai/engine/undo"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/record/verdict"
@@ -60,7 +61,7 @@ type Request struct {
 	Origin journal.Origin
 
 	// Patch is only for a patch, and DryRun for a patch or a cleanup.
-	Patch  engine.PatchOptions
+	Patch  patch.Options
 	DryRun bool
 	// Run is the run to undo, or the one to confirm. Reject makes Confirm undo it.
 	Run    string

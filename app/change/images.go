@@ -54,7 +54,8 @@ func (r *run) planImagesOfUndo(ctx context.Context, e *engine.Engine) error {
 	if len(r.Projects) > 0 {
 		items, _ = updated.Select(items, r.Projects)
 	}
-	if kept := e.PlanImageUndo(items, r.Down); len(kept) > 0 {
+	planned, kept := e.PlanImageUndo(items, r.Down)
+	if len(kept) > 0 {
 		r.Observer.Note("these projects work, and keep their new images: %s", strings.Join(kept, ", "))
 	}
 
@@ -64,7 +65,7 @@ func (r *run) planImagesOfUndo(ctx context.Context, e *engine.Engine) error {
 		if err != nil {
 			return err
 		}
-		keepsService = e.KeepImages(updated.Keeper(items, undone.Log.After, now))
+		keepsService = planned.KeepImages(updated.Keeper(items, undone.Log.After, now))
 	}
 
 	reverted := updated.Projects(items, r.Down)

@@ -46,8 +46,8 @@ func (r *run) planPatch(ctx context.Context, e *engine.Engine) error {
 
 // ExactVersions returns the options that install planned versions. They keep the package lists, because a mirror drops a version from
 // its index before it deletes the file.
-func ExactVersions(versions []string, reboot bool) engine.PatchOptions {
-	return engine.PatchOptions{NoRefresh: true, Fixed: true, Versions: versions, Reboot: reboot}
+func ExactVersions(versions []string, reboot bool) patch.Options {
+	return patch.Options{NoRefresh: true, Fixed: true, Versions: versions, Reboot: reboot}
 }
 
 // NoVersions is the value of --versions for an empty list.

@@ -61,7 +61,8 @@ type preserved struct {
 	Mapped []string `json:"mapped,omitempty"`
 }
 
-// Unfinished reports whether a patch has begun its upgrade and not converged.
+// Unfinished reports whether a patch has begun its upgrade and not converged. Only another patch
+// makes up its restarts.
 func Unfinished(stateDir string) bool {
 	var b preserved
 	_, err := state.Patch.Read(files.Own(fsys.System("/")), stateDir, &b) // the next patch reports a damaged record

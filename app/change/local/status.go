@@ -10,9 +10,9 @@ import (
 	"gyrum.ai/app/agent/schedule"
 	"gyrum.ai/app/discover"
 	"gyrum.ai/app/ui/text"
-	"gyrum.ai/engine"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/journal"
+	"gyrum.ai/engine/patch"
 	"gyrum.ai/engine/status"
 	"gyrum.ai/engine/undo"
 	"gyrum.ai/internal/drift"
@@ -37,7 +37,7 @@ func (s State) Status(known *status.Status, dir string, now time.Time) (out text
 	if running := s.Applying(); running != nil {
 		out.Applying, out.Interrupted = running.Error(), nil
 	} else {
-		out.UnfinishedPatch = engine.UnfinishedPatch(string(s))
+		out.UnfinishedPatch = patch.Unfinished(string(s))
 		out.CutRuns = s.cutRuns(out)
 	}
 	return out, err

@@ -17,6 +17,7 @@ import (
 	"gyrum.ai/app/protocol/view"
 	"gyrum.ai/app/ui/text"
 	"gyrum.ai/engine"
+	"gyrum.ai/engine/patch"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/util/tool"
 )
@@ -98,7 +99,7 @@ func ServePatchOrder(ctx context.Context, file string, runner func(catalog, host
 		r, q := runner(o.Catalog, o.Host, o.StateDir), change.New(change.Patch)
 		r.Confirmer.Approval, r.Confirmer.People = o.Approval, strings.Join(o.People, " ")
 		if o.Approval == "" {
-			q.Patch = engine.PatchOptions{Security: o.Security, Reboot: o.Reboot}
+			q.Patch = patch.Options{Security: o.Security, Reboot: o.Reboot}
 			plan, _ := planPatch(ctx, r, q)
 			return plan
 		}

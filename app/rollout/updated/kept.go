@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine"
+	"gyrum.ai/engine/patch"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/record/verdict"
 	"gyrum.ai/internal/system/docker"
@@ -34,7 +34,7 @@ type service struct {
 // have the conditions of the containers.
 func Keeper(items []drift.Item, after *drift.Report, now docker.State) func(drift.ImageUpdate) string {
 	projects := map[string][]service{}
-	for _, u := range engine.ImageUpdatesIn(items, nil) {
+	for _, u := range patch.UpdatesIn(items, nil) {
 		projects[u.Resource] = append(projects[u.Resource], serviceOf(u, after, now))
 	}
 

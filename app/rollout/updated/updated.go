@@ -6,7 +6,7 @@ import (
 	"path"
 	"slices"
 
-	"gyrum.ai/engine"
+	"gyrum.ai/engine/patch"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/record/verdict"
 	"gyrum.ai/internal/util/tool"
@@ -16,7 +16,7 @@ import (
 // values that stand for one.
 func Select(items []drift.Item, names []string) (selected []drift.Item, known []string) {
 	for _, it := range items {
-		updates := engine.ImageUpdatesIn([]drift.Item{it}, nil)
+		updates := patch.UpdatesIn([]drift.Item{it}, nil)
 		if len(updates) == 0 {
 			continue
 		}
@@ -33,9 +33,9 @@ func Select(items []drift.Item, names []string) (selected []drift.Item, known []
 	return selected, known
 }
 
-// Projects returns the sorted names of the updated projects. down is as for engine.ImageUpdatesIn.
+// Projects returns the sorted names of the updated projects. down is as for patch.UpdatesIn.
 func Projects(items []drift.Item, down []string) (names []string) {
-	for _, u := range engine.ImageUpdatesIn(items, down) {
+	for _, u := range patch.UpdatesIn(items, down) {
 		names = append(names, u.Project)
 	}
 	slices.Sort(names)
