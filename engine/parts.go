@@ -3,7 +3,6 @@ package engine
 import (
 	"context"
 	"gyrum.ai/engine/catalog"
-	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/judge"
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/engine/plugin"
@@ -49,28 +48,6 @@ func (e *Engine) Resource(id string) (drift.Resource, bool) {
 		return drift.Resource{}, false
 	}
 	return e.target.Resources[i], true
-}
-
-// Compare returns the content at the path of a declared resource and the declared one, for people who may read both. See
-// host.Reader.Compare.
-func (e *Engine) Compare(ctx context.Context, id string, limit int64) (c host.Comparison, ok bool, err error) {
-	r, declared := e.Resource(id)
-	if !declared || e.reader == nil {
-		return c, false, nil
-	}
-
-	c, ok, err = e.reader.Compare(ctx, &r, limit)
-	c.WasDeclared = c.Private && e.wasDeclared(id, c.Have)
-	return c, ok, err
-}
-
-// CompareEntry is Compare for a resource that writes a line or a key into a shared file; see [host.Reader.CompareEntry].
-func (e *Engine) CompareEntry(ctx context.Context, id string, limit int64) (c host.Comparison, ok bool, err error) {
-	r, declared := e.Resource(id)
-	if !declared || e.reader == nil {
-		return c, false, nil
-	}
-	return e.reader.CompareEntry(ctx, &r, limit)
 }
 
 // Secret resolves a reference as an apply on this machine would.

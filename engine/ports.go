@@ -9,6 +9,7 @@ import (
 	"gyrum.ai/engine/status"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/record/state"
+	"gyrum.ai/internal/record/verdict"
 	"gyrum.ai/internal/system/files"
 	"gyrum.ai/internal/system/fsys"
 )
@@ -67,4 +68,18 @@ func (e *Engine) RememberPorts(ctx context.Context) error {
 		return nil
 	}
 	return doctor.RememberPorts(ctx, e.machine.Writing().FS, e.Judge().Examined(ctx))
+}
+
+// Examine finds out whether what is deployed on this machine works. It returns nothing for a tape.
+func (e *Engine) Examine(ctx context.Context) []doctor.Finding {
+	if e.tape != nil {
+		return nil
+	}
+
+	found := e.Judge().Examine(ctx)
+	isOfPort := func(f doctor.Finding) bool { return f.Kind == verdict.Port }
+	if slices.ContainsFunc(found, isOfPort) && e.hasOutdatedPorts(ctx) {
+		found = slices.DeleteFunc(found, isOfPort)
+	}
+	return append(found, e.Judge().ProbeUnits(ctx, false)...)
 }

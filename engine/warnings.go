@@ -19,6 +19,7 @@ import (
 	"gyrum.ai/internal/manifest/declares"
 	"gyrum.ai/internal/system/docker"
 	"gyrum.ai/internal/system/livestate"
+	"gyrum.ai/internal/system/services"
 	"gyrum.ai/internal/util/lazy"
 )
 
@@ -221,4 +222,113 @@ func (e *Engine) dockerWarnings(ctx context.Context, s *plan.Step) []drift.Reaso
 	}
 	f := containers.Firewall{Docker: reader, Lister: e.machine.Reading().Firewall, Resources: e.target.Resources, Files: unitfile.Disk()}
 	return f.Warnings(ctx, &s.Resource, s.Observation.Observed, action)
+}
+
+// onceWarnings returns the warning about an existing file with once: true whose declared content has
+// changed since the last apply.
+func (e *Engine) onceWarnings(ctx context.Context, s *plan.Step) []drift.Reason {
+	r := &s.Resource
+	willBeWritten := s.Acts() && s.Decision.Verb == drift.Write
+	if !r.Enables("once") || willBeWritten || !e.hasBaseline() {
+		return nil
+	}
+
+	b, err := e.baseline.Read(e.machine.Reading().FS, e.StateDir())
+	if err != nil {
+		return nil // the report says that the state cannot be read
+	}
+	record, isKnown := b.Records[r.ID]
+	earlier := record.Resource(r.ID)
+	isSame := contentDigest(&earlier) == contentDigest(r) && record.Secrets.Same(e.secretsOf(ctx, r))
+	if !isKnown || isSame || bytes.Equal(e.smallFile(r.Text("path")), e.smallContent(ctx, r)) {
+		return nil
+	}
+
+	const text = "its content has changed in the catalog, but the host will not get it, because of once: true; " +
+		"to overwrite the host's file, apply once without that field"
+	return []drift.Reason{{Code: "once-changed", Text: text}}
+}
+
+func contentDigest(r *drift.Resource) string {
+	if r.Content == nil {
+		return ""
+	}
+	return r.Content.SHA256
+}
+
+// skippedInputWarnings returns the warning about a step that starts or reloads a service with files
+// whose ids a selection skips.
+func (e *Engine) skippedInputWarnings(s *plan.Step, skipped []string) []drift.Reason {
+	if !s.Acts() || s.Decision.Verb != drift.Start {
+		return nil
+	}
+
+	var loaded []string
+	runsInUnit := func(service services.Service) bool { return service.RunsIn(s.Resource.Text("name")) }
+	for _, id := range skipped {
+		r, _ := e.Resource(id)
+		file := r.Text("path")
+		isInput := slices.Contains(s.Observation.Inputs, id) || slices.Contains(s.Observation.Inputs, file)
+		if file != "" && (isInput || slices.ContainsFunc(services.Readers(file), runsInUnit)) {
+			loaded = append(loaded, file)
+		}
+	}
+	if len(loaded) == 0 {
+		return nil
+	}
+
+	slices.Sort(loaded)
+	text := "the service will load what the host has in " + strings.Join(slices.Compact(loaded), ", ") +
+		", which this plan leaves out"
+	return []drift.Reason{{Code: "loads-skipped", Text: text}}
+}
+
+// answerWarnings returns the warning about an answer that its installed package has not read.
+func (e *Engine) answerWarnings(ctx context.Context, s *plan.Step) []drift.Reason {
+	switch owner := e.lacksAnswer(s); {
+	case owner != "":
+		text := owner + " was configured with another answer, so this one has no effect; run dpkg-reconfigure " +
+			owner + ", and if that resets the answer, replace this resource with the package's configuration files"
+		return []drift.Reason{{Code: "answer-unread", Text: text}}
+	case s.IsInSync() && e.hasRotatedAnswer(ctx, &s.Resource) && string(plan.OrNull(s.Observation.Observed)) == "null":
+		const text = "the secret has changed, but the service still has the password with which it was installed; " +
+			"change that with the service's own tools, because an apply only ends this note"
+		return []drift.Reason{{Code: "password-unconfirmed", Text: text}}
+	}
+	return nil
+}
+
+// hasRotatedAnswer reports whether a resource answers a package's question with another secret than
+// at the last apply.
+func (e *Engine) hasRotatedAnswer(ctx context.Context, r *drift.Resource) bool {
+	isPassword := len(r.Secrets) > 0 && livestate.Field(r.Traits(), drift.LivePackageInput) != ""
+	if !isPassword || e.tape != nil || !e.hasBaseline() {
+		return false
+	}
+
+	b, err := e.baseline.Read(e.machine.Reading().FS, e.StateDir())
+	if err != nil {
+		return false // the report says that the state cannot be read
+	}
+	earlier := b.Records[r.ID].Secrets
+	return earlier != nil && !earlier.Same(e.secretsOf(ctx, r))
+}
+
+// lacksAnswer returns the installed package that has not read the input which a resource declares
+// for it, or "". A command that follows the action may make the package read it.
+func (e *Engine) lacksAnswer(s *plan.Step) string {
+	field := livestate.Field(s.Resource.Traits(), drift.LivePackageInput)
+	isBlocked := s.Decision != nil && s.Decision.Severity == drift.SeverityError
+	if field == "" || isBlocked || !bytes.Contains(s.Observation.Facts, []byte(`"unread":true`)) {
+		return ""
+	}
+	if s.Resource.Text(field) == "debconf" { // it reads its own answers whenever it runs
+		return ""
+	}
+
+	follows := func(r drift.Resource) bool { return bytes.Contains(r.Field("run_on"), []byte(`"`+s.Resource.ID+`"`)) }
+	if s.Acts() && slices.ContainsFunc(e.target.Resources, follows) {
+		return ""
+	}
+	return s.Resource.Text(field)
 }

@@ -1,12 +1,36 @@
 package engine
 
 import (
+	"context"
 	"crypto/sha256"
 	"fmt"
 	"sync"
 
 	"gyrum.ai/engine/baseline"
+	"gyrum.ai/engine/host"
 )
+
+// Compare returns the content at the path of a declared resource and the declared one, for people who may read both. See
+// host.Reader.Compare.
+func (e *Engine) Compare(ctx context.Context, id string, limit int64) (c host.Comparison, ok bool, err error) {
+	r, declared := e.Resource(id)
+	if !declared || e.reader == nil {
+		return c, false, nil
+	}
+
+	c, ok, err = e.reader.Compare(ctx, &r, limit)
+	c.WasDeclared = c.Private && e.wasDeclared(id, c.Have)
+	return c, ok, err
+}
+
+// CompareEntry is Compare for a resource that writes a line or a key into a shared file; see [host.Reader.CompareEntry].
+func (e *Engine) CompareEntry(ctx context.Context, id string, limit int64) (c host.Comparison, ok bool, err error) {
+	r, declared := e.Resource(id)
+	if !declared || e.reader == nil {
+		return c, false, nil
+	}
+	return e.reader.CompareEntry(ctx, &r, limit)
+}
 
 // declaredText is the id of a resource with the digest of a content.
 type declaredText struct{ id, sha256 string }
