@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"gyrum.ai/app/discover"
+	"gyrum.ai/app/discover/role"
 	"gyrum.ai/app/rehearse/hostscan"
 	"gyrum.ai/app/ui/exit"
 	"gyrum.ai/engine"
@@ -241,7 +242,7 @@ func (t *Target) writeRoles(root *os.Root, roles []*discover.Role, write func(*o
 			moved = t.Controller.MoveSecrets(r)
 		}
 		err := write(root, r)
-		if errors.Is(err, discover.ErrExists) {
+		if errors.Is(err, role.ErrExists) {
 			result.Kept = append(result.Kept, r.Name)
 			result.Omitted = append(result.Omitted, Unwritten(r)...)
 			continue
@@ -267,7 +268,7 @@ func (t *Target) writeRoles(root *os.Root, roles []*discover.Role, write func(*o
 	if len(result.Secrets) > 0 && t.Controller != nil && !t.Controller.WantsSecrets() {
 		result.Notes = append(result.Notes, "the secrets stay on this host, because you have no key (--identity), or the file recipients lacks it")
 	}
-	return result, discover.AddRoles(root, t.Host, names)
+	return result, role.AddRoles(root, t.Host, names)
 }
 
 // prove checks the new roles.

@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"gyrum.ai/engine"
-	"gyrum.ai/engine/host/systemd"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/engine/plugin/tape"
@@ -27,6 +26,7 @@ import (
 	"gyrum.ai/internal/system/files"
 	"gyrum.ai/internal/system/fsys"
 	"gyrum.ai/internal/system/pkgdb"
+	"gyrum.ai/internal/system/sdbus"
 )
 
 // keptChecks is how many saved reports the agent leaves in the journal.
@@ -70,7 +70,7 @@ type thisMachine struct {
 	// differ is what was not as declared at the last check.
 	differ []drift.Item
 	files  *watcher
-	units  *systemd.Listener
+	units  *sdbus.Listener
 	// looked lists the files that checks have looked at. inputs watches those that no resource manages.
 	looked func() []string
 	inputs *watcher
@@ -261,7 +261,7 @@ func (m *thisMachine) watchUnits(ctx context.Context, due *Due) error {
 	if len(names) == 0 {
 		return nil
 	}
-	units, err := systemd.Listen(ctx, names)
+	units, err := sdbus.Listen(ctx, names)
 	if err != nil {
 		return fmt.Errorf("changes of units are seen late: %w", err)
 	}

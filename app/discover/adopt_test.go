@@ -12,6 +12,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"gyrum.ai/app/discover/role"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/manifest/document"
 )
@@ -247,10 +248,10 @@ func TestWriteKeepsManifests(t *testing.T) {
 	if err := Write(root, r); err != nil {
 		t.Fatal(err)
 	}
-	if err := Write(root, r); !errors.Is(err, ErrExists) {
+	if err := Write(root, r); !errors.Is(err, role.ErrExists) {
 		t.Errorf("a second time: %v", err)
 	}
-	if err := errors.Join(AddRoles(root, "web", []string{"a"}), AddRoles(root, "web", []string{"a", "b"})); err != nil {
+	if err := errors.Join(role.AddRoles(root, "web", []string{"a"}), role.AddRoles(root, "web", []string{"a", "b"})); err != nil {
 		t.Fatal(err)
 	}
 	if raw, err := root.ReadFile("hosts/web.yaml"); err != nil || string(raw) != "name: web\nroles: [a, b]\n" {
@@ -264,7 +265,8 @@ func TestARecordWithoutRolesGetsTheField(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer root.Close()
-	err = errors.Join(write(root, "hosts/ctl.yaml", []byte("name: ctl\n")), write(root, "catalog.yaml", []byte("format: 1\n")), AddRoles(root, "ctl", []string{"a"}))
+	err = errors.Join(root.MkdirAll("hosts", 0o755), root.WriteFile("hosts/ctl.yaml", []byte("name: ctl\n"), 0o644),
+		root.WriteFile("catalog.yaml", []byte("format: 1\n"), 0o644), role.AddRoles(root, "ctl", []string{"a"}))
 	if err != nil {
 		t.Fatal(err)
 	}

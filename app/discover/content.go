@@ -50,7 +50,7 @@ func (m *Machine) fileResource(f *file) Resource {
 	case f.info != nil:
 		x.from = f
 		x.Set("content", "")
-		x.setUnless("mode", modeOf(f.info), "0644")
+		x.SetUnless("mode", modeOf(f.info), "0644")
 	}
 	if f.info == nil {
 		x.Set("state", "absent")

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"gyrum.ai/app/discover/role"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/catalog/lint"
 	"gyrum.ai/internal/drift"
@@ -67,7 +68,7 @@ func excuse(root *os.Root, roles []*Role, findings []catalog.Finding) (notes []s
 			notes = append(notes, f.Message+"; if that is not intended, "+f.Hint)
 		}
 		if isChanged {
-			err = errors.Join(err, rewrite(root, name, r.YAML()))
+			err = errors.Join(err, role.Rewrite(root, name, r.YAML()))
 		}
 	}
 	return notes, err

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 
+	"gyrum.ai/app/discover/role"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/internal/manifest/document"
 	"gyrum.ai/internal/manifest/schema"
@@ -42,10 +43,10 @@ func Extend(root *os.Root, r *Role) error {
 			return fmt.Errorf("%s has a file %s already; choose another role with --role", r.Name, file)
 		}
 	}
-	if err := r.writeFiles(root); err != nil {
+	if err := r.Manifest().WriteFiles(root); err != nil {
 		return err
 	}
-	return rewrite(root, name, changed)
+	return role.Rewrite(root, name, changed)
 }
 
 // extend gives a manifest the role's resources, inputs and sources, and the next version.
@@ -61,7 +62,7 @@ func (r *Role) extend(manifest *document.Node) error {
 	}
 	declared, next := slices.Clone(resources.Items), 0
 	for added, x := range r.Resources {
-		item, err := document.Template(x.yaml())
+		item, err := document.Template(x.YAML())
 		if err != nil {
 			return err
 		}

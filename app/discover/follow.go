@@ -250,7 +250,7 @@ func (p *proposal) addTree(r *Role, top string, web bool) {
 	}
 	// The package's web root is often given to a deploying user.
 	if info, err := p.m.stat(top); err == nil && len(p.m.ownersOf(top)) > 0 && !p.declares(top) {
-		if d := p.m.folder(top, info); len(d.fields) > 1 {
+		if d := p.m.folder(top, info); len(d.Given) > 1 {
 			r.Resources = append(r.Resources, d)
 		}
 	}

@@ -108,11 +108,11 @@ func (p *proposal) addCheckout(r *Role, dir string) error {
 		return errors.New("its URL has a password or an unsupported form")
 	}
 	repo.State = s
-	x.setUnless("owner", p.m.accounts.userName(uid), "root")
+	x.SetUnless("owner", p.m.accounts.userName(uid), "root")
 	if group := p.m.accounts.groupName(gid); group != p.m.accounts.userName(uid) {
 		x.Set("group", group)
 	}
-	x.setUnless("mode", modeOf(info), "0755")
+	x.SetUnless("mode", modeOf(info), "0755")
 	unmanaged := slices.Clone(s.Missing) // the host does without them
 	for _, name := range s.Changed() {
 		name = strings.TrimSuffix(name, "/")

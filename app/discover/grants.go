@@ -52,15 +52,15 @@ func (p *proposal) privileges() {
 func grantResource(d postgres.DeclaredGrant) Resource {
 	x := NewResource("postgres_grant", "role", d.Role)
 	x.Set("database", d.Database)
-	x.setUnless("schema", d.Schema, "")
+	x.SetUnless("schema", d.Schema, "")
 	x.Set("objects", d.Objects)
 	x.Set("privileges", append([]string{}, d.Privileges...))
-	x.setUnless("future", d.Future, true)
+	x.SetUnless("future", d.Future, true)
 	if d.Creators != nil {
 		x.Set("creators", d.Creators)
 	}
-	x.setUnless("only_declared", d.OnlyDeclared, true)
-	x.setUnless("port", d.Port, postgresPort)
+	x.SetUnless("only_declared", d.OnlyDeclared, true)
+	x.SetUnless("port", d.Port, postgresPort)
 	return x
 }
 

@@ -33,7 +33,7 @@ func surveyed(t *testing.T, h Host) (string, *Survey) {
 	for _, r := range s.Roles {
 		text += fmt.Sprintln(r.Name, "requires", r.Requires)
 		for _, x := range r.Resources {
-			text += fmt.Sprintln(r.Name+":", x.Type, x.fields)
+			text += fmt.Sprintln(r.Name+":", x.Type, x.Given)
 		}
 	}
 	for _, o := range s.Omitted {

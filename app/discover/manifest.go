@@ -1,25 +1,20 @@
 package discover
 
 import (
-	"bytes"
 	"cmp"
-	"fmt"
+	"os"
 	"slices"
 	"strings"
 
-	"gopkg.in/yaml.v3"
-
+	"gyrum.ai/app/discover/role"
 	"gyrum.ai/internal/effect/cron"
 	"gyrum.ai/internal/util/subpath"
 )
 
-// Resource is a resource as a person would write it: only the fields that say something.
+// Resource is a resource with what adopt has learned about it.
 type Resource struct {
-	// Type is empty for a comment that stands for itself.
-	Type string
-	// Comment stands above the resource.
-	Comment string
-	fields  []field
+	role.Resource
+
 	// unread is set for a file that the role's services do not load.
 	unread bool
 	// from is the file of the host whose content it declares.
@@ -40,42 +35,39 @@ type Resource struct {
 	inputRoles []*Role
 }
 
-type field struct {
-	name  string
-	value any // a string, a bool, a list of strings, or a map of variables
-}
-
-// secretRef is a value that the host keeps for itself.
-type secretRef struct {
-	Ref string `yaml:"secret_ref"`
-}
-
 // NewResource returns a resource with its name, which is in the field key.
 func NewResource(typ, key, name string) Resource {
-	return Resource{Type: typ, fields: []field{{key, name}}}
+	return Resource{Type: typ, Given: []role.Field{{Name: key, Value: name}}}
 }
 
-// Set adds a field, or gives it another value.
-func (r *Resource) Set(name string, value any) {
-	r.fields = slices.Clone(r.fields)
-	if at := slices.IndexFunc(r.fields, func(f field) bool { return f.name == name }); at >= 0 {
-		r.fields[at].value = value
-		return
+// Without returns the resource without the fields that drop selects.
+func (r Resource) Without(drop func(name string, value any) bool) Resource {
+	r.Given = slices.DeleteFunc(slices.Clone(r.Given), func(f role.Field) bool { return drop(f.Name, f.Value) })
+	return r
+}
+
+// With returns the resource with the fields of a later one for the same thing. What one of them removes has only the fields of the later one.
+func (r Resource) With(later Resource) Resource {
+	if (r.Text("state") == "absent") != (later.Text("state") == "absent") {
+		return later
 	}
-	r.fields = append(r.fields, field{name, value})
-}
-
-// setContent replaces the empty content of a file by the field that has it.
-func (r *Resource) setContent(name string, value any) {
-	r.fields = slices.Clone(r.fields)
-	r.fields[slices.IndexFunc(r.fields, func(f field) bool { return f.name == "content" })] = field{name, value}
-}
-
-// setUnless sets a field unless the value is its default.
-func (r *Resource) setUnless(name string, value, fallback any) {
-	if value != fallback {
-		r.Set(name, value)
+	joined := Resource{Type: r.Type, Comment: cmp.Or(later.Comment, r.Comment), Given: slices.Clone(r.Given)}
+	for _, f := range later.Given {
+		instead := map[string]string{"content": "source", "source": "content"}[f.Name]
+		at := slices.IndexFunc(joined.Given, func(known role.Field) bool { return known.Name == f.Name || known.Name == instead })
+		ids, isList := f.Value.([]string)
+		switch {
+		case at < 0:
+			joined.Given = append(joined.Given, f)
+		case isList && strings.HasSuffix(f.Name, "_on"): // it starts again after changes of all of them
+			known, _ := joined.Given[at].Value.([]string)
+			ids = slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return slices.Contains(known, id) })
+			joined.Given[at].Value = slices.Concat(known, ids)
+		default:
+			joined.Given[at] = f
+		}
 	}
+	return joined
 }
 
 // path returns the path that the resource manages, or "".
@@ -89,67 +81,6 @@ func (r Resource) path() string {
 		return r.Name()
 	}
 	return ""
-}
-
-// Without returns the resource without the fields that drop selects.
-func (r Resource) Without(drop func(name string, value any) bool) Resource {
-	r.fields = slices.DeleteFunc(slices.Clone(r.fields), func(f field) bool { return drop(f.name, f.value) })
-	return r
-}
-
-// With returns the resource with the fields of a later one for the same thing. What one of them removes has only the fields of the later one.
-func (r Resource) With(later Resource) Resource {
-	if (r.Text("state") == "absent") != (later.Text("state") == "absent") {
-		return later
-	}
-	joined := Resource{Type: r.Type, Comment: cmp.Or(later.Comment, r.Comment), fields: slices.Clone(r.fields)}
-	for _, f := range later.fields {
-		instead := map[string]string{"content": "source", "source": "content"}[f.name]
-		at := slices.IndexFunc(joined.fields, func(known field) bool { return known.name == f.name || known.name == instead })
-		ids, isList := f.value.([]string)
-		switch {
-		case at < 0:
-			joined.fields = append(joined.fields, f)
-		case isList && strings.HasSuffix(f.name, "_on"): // it starts again after changes of all of them
-			known, _ := joined.fields[at].value.([]string)
-			ids = slices.DeleteFunc(slices.Clone(ids), func(id string) bool { return slices.Contains(known, id) })
-			joined.fields[at].value = slices.Concat(known, ids)
-		default:
-			joined.fields[at] = f
-		}
-	}
-	return joined
-}
-
-// Value returns the value of a field, or nil.
-func (r Resource) Value(name string) any {
-	for _, f := range r.fields {
-		if f.name == name {
-			return f.value
-		}
-	}
-	return nil
-}
-
-// Text returns the value of a field that is a text, or "".
-func (r Resource) Text(name string) string {
-	text, _ := r.Value(name).(string)
-	return text
-}
-
-// Fields lists the names of the fields.
-func (r Resource) Fields() []string {
-	var names []string
-	for _, f := range r.fields {
-		names = append(names, f.name)
-	}
-	return names
-}
-
-// Name returns the name or the path of the resource.
-func (r Resource) Name() string {
-	name, _ := r.fields[0].value.(string)
-	return name
 }
 
 // ID returns the id of the resource.
@@ -166,76 +97,10 @@ func (r Resource) ID() string {
 	case "setting":
 		return r.Type + ":" + r.Name() + "#" + strings.TrimPrefix(r.Text("section")+"."+r.Text("key"), ".")
 	case "line", "membership", "ssh_key":
-		second, _ := r.fields[1].value.(string)
+		second, _ := r.Given[1].Value.(string)
 		return r.Type + ":" + r.Name() + "#" + second
 	}
 	return r.Type + ":" + r.Name()
-}
-
-// widest is the longest line on which a whole resource stands.
-const widest = 110
-
-// yaml returns the resource as an item of a list.
-func (r Resource) yaml() string {
-	n := &yaml.Node{Kind: yaml.MappingNode}
-	add := func(name string, value any) {
-		var v yaml.Node
-		if err := v.Encode(value); err != nil {
-			panic(err) // the fields have only strings, lists and maps of them
-		}
-		n.Content = append(n.Content, &yaml.Node{Kind: yaml.ScalarNode, Value: name}, styled(&v))
-	}
-	add("type", r.Type)
-	for _, f := range r.fields {
-		add(f.name, f.value)
-	}
-	var b strings.Builder
-	for line := range strings.Lines(r.Comment) {
-		b.WriteString("  # " + strings.TrimSuffix(line, "\n") + "\n")
-	}
-	if r.Type == "" {
-		return b.String()
-	}
-	n.Style = yaml.FlowStyle
-	if line := marshal(n); len(line) <= widest && strings.Count(line, "\n") == 1 && !strings.Contains(line, `\n`) && !strings.Contains(line, "secret_ref") {
-		return b.String() + "  - " + line
-	}
-	n.Style = 0
-	for i, line := range strings.SplitAfter(strings.TrimSuffix(marshal(n), "\n"), "\n") {
-		switch {
-		case i == 0:
-			line = "  - " + line
-		case line != "\n":
-			line = "    " + line
-		}
-		b.WriteString(line)
-	}
-	return b.String() + "\n"
-}
-
-// styled chooses how a value is written: references on one line, and texts of several lines as such.
-func styled(n *yaml.Node) *yaml.Node {
-	switch {
-	case n.Kind == yaml.MappingNode && len(n.Content) == 2 && n.Content[0].Value == "secret_ref":
-		n.Style, n.Content[1].Style = yaml.FlowStyle, yaml.DoubleQuotedStyle
-		return n
-	case n.Kind == yaml.ScalarNode && strings.Contains(n.Value, "\n"):
-		n.Style = yaml.LiteralStyle
-	}
-	for _, child := range n.Content {
-		styled(child)
-	}
-	return n
-}
-
-func marshal(value any) string {
-	var b bytes.Buffer
-	e := yaml.NewEncoder(&b)
-	e.SetIndent(2)
-	if err := e.Encode(value); err != nil {
-		panic(err) // the fields have only strings, lists and maps of them
-	}
-	return b.String()
 }
 
 // kinds is the order in which a bare host needs the resources of a role.
@@ -293,24 +158,6 @@ func (r *Role) sort() {
 	})
 }
 
-// YAML returns the manifest.
-func (r *Role) YAML() []byte {
-	var b strings.Builder
-	fmt.Fprintf(&b, "role: %s\nversion: 1\n", r.Name)
-	if r.Description != "" {
-		b.WriteString(marshal(map[string]string{"description": r.Description}))
-	}
-	if len(r.Requires) > 0 {
-		fmt.Fprintf(&b, "requires: [%s]\n", strings.Join(r.Requires, ", "))
-	}
-	if r.expanded {
-		b.WriteString("values: {}\n")
-	}
-	b.WriteString("resources:\n")
-	b.WriteString(r.list())
-	return []byte(b.String())
-}
-
 // Declared returns the number of resources, without the comments.
 func (r *Role) Declared() int {
 	n := 0
@@ -322,14 +169,26 @@ func (r *Role) Declared() int {
 	return n
 }
 
-// list returns the resources as a list.
-func (r *Role) list() string {
-	var b strings.Builder
+// Manifest returns what is written of the role.
+func (r *Role) Manifest() *role.Role {
+	m := &role.Role{Name: r.Name, Description: r.Description, Requires: r.Requires, Files: r.Files}
+	m.HasValues = r.expanded
 	for _, x := range r.Resources {
-		b.WriteString(x.yaml())
+		m.Resources = append(m.Resources, x.Resource)
 	}
-	if !slices.ContainsFunc(r.Resources, func(x Resource) bool { return x.Type != "" }) {
-		b.WriteString("  []\n")
+	return m
+}
+
+// YAML returns the manifest.
+func (r *Role) YAML() []byte { return r.Manifest().YAML() }
+
+// Write writes a role into a catalog. It returns role.ErrExists, and changes nothing, if the role
+// has a manifest.
+func Write(root *os.Root, r *Role) error {
+	if err := role.CheckNew(root, r.Name); err != nil {
+		return err
 	}
-	return b.String()
+
+	r.escapePlaceholders()
+	return r.Manifest().Write(root)
 }

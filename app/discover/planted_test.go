@@ -14,6 +14,7 @@ import (
 	"strings"
 	"testing"
 
+	"gyrum.ai/app/discover/role"
 	"gyrum.ai/internal/manifest/placeholder"
 	"gyrum.ai/internal/util/seed"
 )
@@ -165,10 +166,10 @@ func writtenBy(t *testing.T, roles []*Role, path string) string {
 			continue
 		}
 		x := r.Resources[at]
-		valueOf := func(ref any) string { return string(r.Secrets[strings.TrimPrefix(ref.(secretRef).Ref, "file:")]) }
+		valueOf := func(ref any) string { return string(r.Secrets[strings.TrimPrefix(ref.(role.SecretRef).Ref, "file:")]) }
 
 		text := x.Text("content") + string(r.Files[x.Text("source")])
-		if ref, isSecret := x.Value("content").(secretRef); isSecret {
+		if ref, isSecret := x.Value("content").(role.SecretRef); isSecret {
 			text = valueOf(ref)
 		}
 		refs, expands := x.Value("secrets").(map[string]any)

@@ -177,23 +177,23 @@ func hasPlainLocale(d postgres.ListedDatabase) bool { return !strings.ContainsAn
 // postgresRole declares a role. It gets its password from addLogins.
 func postgresRole(c cluster, role postgres.ListedRole) Resource {
 	x := NewResource("postgres_role", "name", role.Name)
-	x.setUnless("login", role.Login, true)
-	x.setUnless("superuser", role.Superuser, false)
-	x.setUnless("createdb", role.CreateDB, false)
-	x.setUnless("createrole", role.CreateRole, false)
-	x.setUnless("replication", role.Replication, false)
-	x.setUnless("bypassrls", role.BypassRLS, false)
-	x.setUnless("inherit", role.Inherit, true)
-	x.setUnless("connection_limit", role.ConnectionLimit, -1)
-	x.setUnless("expires", role.Expires, "never")
+	x.SetUnless("login", role.Login, true)
+	x.SetUnless("superuser", role.Superuser, false)
+	x.SetUnless("createdb", role.CreateDB, false)
+	x.SetUnless("createrole", role.CreateRole, false)
+	x.SetUnless("replication", role.Replication, false)
+	x.SetUnless("bypassrls", role.BypassRLS, false)
+	x.SetUnless("inherit", role.Inherit, true)
+	x.SetUnless("connection_limit", role.ConnectionLimit, -1)
+	x.SetUnless("expires", role.Expires, "never")
 	x.Set("member_of", append([]string{}, role.MemberOf...))
-	x.setUnless("port", c.port, postgresPort)
+	x.SetUnless("port", c.port, postgresPort)
 	return x
 }
 
 func postgresDatabase(c cluster, d postgres.ListedDatabase) Resource {
 	x := NewResource("postgres_database", "name", d.Name)
-	x.setUnless("owner", d.Owner, postgres.Superuser)
+	x.SetUnless("owner", d.Owner, postgres.Superuser)
 	if d.Name != postgres.Superuser { // initdb decides for that one
 		x.Set("encoding", d.Encoding)
 		if hasPlainLocale(d) {
@@ -203,9 +203,9 @@ func postgresDatabase(c cluster, d postgres.ListedDatabase) Resource {
 	if len(d.Extensions) > 0 {
 		x.Set("extensions", d.Extensions)
 	}
-	x.setUnless("allow_connections", d.AllowConnections, true)
-	x.setUnless("connection_limit", d.ConnectionLimit, -1)
-	x.setUnless("port", c.port, postgresPort)
+	x.SetUnless("allow_connections", d.AllowConnections, true)
+	x.SetUnless("connection_limit", d.ConnectionLimit, -1)
+	x.SetUnless("port", c.port, postgresPort)
 	return x
 }
 

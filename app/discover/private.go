@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"gyrum.ai/app/discover/role"
 	"gyrum.ai/internal/effect/gates"
 	"gyrum.ai/internal/system/fsys"
 	"gyrum.ai/internal/system/own"
@@ -141,7 +142,7 @@ type Encrypted struct {
 // EncryptedFiles returns the files of the role that a person may make plain after reading them.
 func (r *Role) EncryptedFiles() (all []Encrypted) {
 	for _, x := range r.Resources {
-		ref, isSecret := x.Value("content").(secretRef)
+		ref, isSecret := x.Value("content").(role.SecretRef)
 		if isSecret && x.mayBePlain {
 			all = append(all, Encrypted{Path: x.path(), Ref: ref.Ref})
 		}

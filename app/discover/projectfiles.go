@@ -156,8 +156,8 @@ func (p *proposal) addProjectPath(r *Role, path string, kind use) {
 	}
 	// A container knows only the numbers of accounts, and another host may have other names for them.
 	uid, gid := ownerOf(info)
-	r.Resources[first].setUnless("owner", strconv.Itoa(int(uid)), "0")
-	r.Resources[first].setUnless("group", strconv.Itoa(int(gid)), "0")
+	r.Resources[first].SetUnless("owner", strconv.Itoa(int(uid)), "0")
+	r.Resources[first].SetUnless("group", strconv.Itoa(int(gid)), "0")
 }
 
 // emptyFile declares that a file with data exists.
@@ -165,7 +165,7 @@ func emptyFile(path string, info fs.FileInfo) Resource {
 	x := NewResource("file", "path", path)
 	x.Set("content", "")
 	x.Set("once", true)
-	x.setUnless("mode", modeOf(info), "0644")
+	x.SetUnless("mode", modeOf(info), "0644")
 	return x
 }
 

@@ -216,11 +216,11 @@ func (m *Machine) whereIs(file string) string {
 
 func (proj *project) resource() Resource {
 	x := NewResource("compose", "path", proj.WorkingDir)
-	x.setUnless("name", proj.Project.Project, proj.DefaultName)
+	x.SetUnless("name", proj.Project.Project, proj.DefaultName)
 	if proj.options.Files != nil {
 		x.Set("files", proj.options.Files)
 	}
-	x.setUnless("env_file", proj.options.EnvFile, "")
+	x.SetUnless("env_file", proj.options.EnvFile, "")
 	if proj.options.Profiles != nil {
 		x.Set("profiles", proj.options.Profiles)
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"gyrum.ai/app/discover/role"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/util/lazy"
@@ -340,8 +341,8 @@ func (r *Role) leaveOutInvalid() {
 		}
 		why := x.Invalid()
 		if why != "" {
-			for _, f := range x.fields {
-				if ref, ok := f.value.(secretRef); ok {
+			for _, f := range x.Given {
+				if ref, ok := f.Value.(role.SecretRef); ok {
 					delete(r.Secrets, strings.TrimPrefix(ref.Ref, "file:"))
 				}
 			}
@@ -353,15 +354,15 @@ func (r *Role) leaveOutInvalid() {
 
 // Invalid returns why no manifest can declare the resource, or "".
 func (r Resource) Invalid() string {
-	for _, f := range r.fields {
-		if !utf8.ValidString(fmt.Sprint(f.value)) {
+	for _, f := range r.Given {
+		if !utf8.ValidString(fmt.Sprint(f.Value)) {
 			return "it has a string that is not UTF-8"
 		}
 	}
 	if strings.HasPrefix(r.Type, catalog.OwnPrefix) { // only its catalog knows its fields
 		return ""
 	}
-	if found := catalog.CheckResources([]byte(r.yaml())); r.Type != "" && len(found) > 0 {
+	if found := catalog.CheckResources([]byte(r.YAML())); r.Type != "" && len(found) > 0 {
 		return found[0].Message
 	}
 	return ""

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"testing"
 
+	"gyrum.ai/app/discover/role"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/apply"
 	"gyrum.ai/engine/catalog/lint"
@@ -74,7 +75,7 @@ func lintedCatalog(t *testing.T, roles []*Role) string {
 		err = errors.Join(err, Write(root, r))
 		names = append(names, r.Name)
 	}
-	if err = errors.Join(err, AddRoles(root, "t", names)); err != nil {
+	if err = errors.Join(err, role.AddRoles(root, "t", names)); err != nil {
 		t.Fatal(err)
 	}
 	must(Excuse(root, roles))
@@ -96,7 +97,7 @@ func expectConvergence(t *testing.T, dir string, roles []*Role, blank *hosttest.
 	var selection plan.Selection
 	for _, r := range roles {
 		for i, x := range r.Resources { // the model runs no programs
-			r.Resources[i].fields = slices.DeleteFunc(x.fields, func(f field) bool { return f.name == "validate" || f.name == "health" })
+			r.Resources[i].Given = slices.DeleteFunc(x.Given, func(f role.Field) bool { return f.Name == "validate" || f.Name == "health" })
 			if x.Type != "" && !slices.Contains(modelTypes, x.Type) {
 				selection.Skip = append(selection.Skip, x.Type)
 			}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"gyrum.ai/app/discover/role"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/manifest/declares"
 	"gyrum.ai/internal/manifest/document"
@@ -114,7 +115,7 @@ func (v revealed) replaceSecret(manifest *document.Node) error {
 func secretsNode(refs map[string]any) *document.Node {
 	all := &document.Node{Kind: schema.Map}
 	for _, name := range slices.Sorted(maps.Keys(refs)) {
-		all.Add(name, (&document.Node{Kind: schema.Map}).Add("secret_ref", document.StringNode(refs[name].(secretRef).Ref)))
+		all.Add(name, (&document.Node{Kind: schema.Map}).Add("secret_ref", document.StringNode(refs[name].(role.SecretRef).Ref)))
 	}
 	return all
 }

@@ -1,8 +1,11 @@
 package discover
 
 import (
+	"bytes"
 	"cmp"
+	"errors"
 	"fmt"
+	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
@@ -10,6 +13,7 @@ import (
 	"strings"
 
 	"gyrum.ai/app/discover/passwords"
+	"gyrum.ai/app/discover/role"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/format/passwd"
 	"gyrum.ai/internal/system/secret"
@@ -29,7 +33,7 @@ type password struct {
 	value string
 	// name is that of its placeholder. ref is set if the catalog has the secret already.
 	name string
-	ref  secretRef
+	ref  role.SecretRef
 	// servers are the roles whose accounts or packaged services ask for it, and users those that refer to it.
 	servers, users []*Role
 	// isDoubtful is set if it only may be a secret.
@@ -52,7 +56,7 @@ func (p *proposal) newVault() *vault {
 		value := secret.NewValue(p.known.Secrets[ref]).Variable()
 		if value != "" && !strings.ContainsAny(value, "\r\n") && v.byValue[value] == nil && p.isPassword(ref, value) {
 			name := v.freeName(strings.TrimSuffix(filepath.Base(ref.Name), ".age"), "")
-			v.byValue[value] = &password{value: value, name: name, ref: secretRef{ref.String()}}
+			v.byValue[value] = &password{value: value, name: name, ref: role.SecretRef{Ref: ref.String()}}
 		}
 	}
 	return v
@@ -125,7 +129,7 @@ func (v *vault) sorted() []*password {
 }
 
 // use returns the reference with which a role gets a password. Each role that uses a new one has its value, because not all may be written.
-func (pw *password) use(r *Role) secretRef {
+func (pw *password) use(r *Role) role.SecretRef {
 	pw.users = append(pw.users, r)
 	if pw.ref.Ref != "" {
 		return pw.ref
@@ -145,7 +149,7 @@ func (v *vault) orderRoles() {
 }
 
 // secret keeps a value that is no password for the host, and returns the reference to it.
-func (r *Role) secret(name string, value []byte) secretRef {
+func (r *Role) secret(name string, value []byte) role.SecretRef {
 	name = withKind(r.prefixed(name), string(value))
 	path := SecretsDir + "/" + name
 	for i := 2; r.Secrets[path] != nil; i++ {
@@ -156,7 +160,7 @@ func (r *Role) secret(name string, value []byte) secretRef {
 
 // keepFile keeps the text of a file for the host, under a name that no password has, and returns the
 // reference to it.
-func (v *vault) keepFile(r *Role, path string, text []byte) secretRef {
+func (v *vault) keepFile(r *Role, path string, text []byte) role.SecretRef {
 	stem := withKind(secretName(r.prefixed(filepath.Base(path))), string(text))
 	stem = stem[:min(len(stem), maxFileSecretName)]
 	name := stem
@@ -178,12 +182,12 @@ func (r *Role) prefixed(name string) string {
 	return r.Name + "-" + strings.TrimPrefix(name, ".")
 }
 
-func (r *Role) keepSecret(path string, value []byte) secretRef {
+func (r *Role) keepSecret(path string, value []byte) role.SecretRef {
 	if r.Secrets == nil {
 		r.Secrets = map[string][]byte{}
 	}
 	r.Secrets[path] = slices.Concat([]byte{}, value)
-	return secretRef{"file:" + path}
+	return role.SecretRef{Ref: "file:" + path}
 }
 
 var notInSecretNames = lazy.Regexp(`[^A-Za-z0-9._-]+`)
@@ -193,13 +197,13 @@ func secretName(name string) string { return notInSecretNames().ReplaceAllString
 
 // MoveSecrets changes the references to the role's secrets. to returns the new reference for a secret's name and value.
 func (r *Role) MoveSecrets(to func(name string, value []byte) string) {
-	moved := map[secretRef]secretRef{}
+	moved := map[role.SecretRef]role.SecretRef{}
 	for _, path := range slices.Sorted(maps.Keys(r.Secrets)) {
-		moved[secretRef{"file:" + path}] = secretRef{to(secretName(filepath.Base(path)), r.Secrets[path])}
+		moved[role.SecretRef{Ref: "file:" + path}] = role.SecretRef{Ref: to(secretName(filepath.Base(path)), r.Secrets[path])}
 	}
 	for _, x := range r.Resources {
-		for i, f := range x.fields {
-			x.fields[i].value = withMoved(f.value, moved)
+		for i, f := range x.Given {
+			x.Given[i].Value = withMoved(f.Value, moved)
 		}
 	}
 	for _, v := range r.revealed {
@@ -209,12 +213,12 @@ func (r *Role) MoveSecrets(to func(name string, value []byte) string) {
 }
 
 // withMoved returns the value of a field with the new references. Converters outside this package write a reference as a map.
-func withMoved(value any, moved map[secretRef]secretRef) any {
+func withMoved(value any, moved map[role.SecretRef]role.SecretRef) any {
 	switch v := value.(type) {
-	case secretRef:
+	case role.SecretRef:
 		return cmp.Or(moved[v], v)
 	case map[string]string:
-		if ref, ok := moved[secretRef{v["secret_ref"]}]; ok {
+		if ref, ok := moved[role.SecretRef{Ref: v["secret_ref"]}]; ok {
 			return ref
 		}
 	case map[string]any:
@@ -223,4 +227,30 @@ func withMoved(value any, moved map[secretRef]secretRef) any {
 		}
 	}
 	return value
+}
+
+// StoreSecrets writes the secrets of a role to where its manifest refers to. Only root can read them. A file with another content is
+// not overwritten.
+func StoreSecrets(h Host, r *Role) error {
+	for _, name := range slices.Sorted(maps.Keys(r.Secrets)) {
+		at := h.path(name)
+		if err := os.MkdirAll(filepath.Dir(at), 0o700); err != nil {
+			return err
+		}
+		f, err := os.OpenFile(at, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o400)
+		if errors.Is(err, fs.ErrExist) {
+			if known, err := os.ReadFile(at); err != nil || !bytes.Equal(known, r.Secrets[name]) {
+				return fmt.Errorf("%s exists and has another value; move it away, or delete it if nothing uses it", name)
+			}
+			continue
+		}
+		if err != nil {
+			return err
+		}
+		_, err = f.Write(r.Secrets[name])
+		if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
+			return errors.Join(err, os.Remove(at))
+		}
+	}
+	return nil
 }

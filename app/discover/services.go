@@ -128,7 +128,7 @@ func (p *proposal) declareUnits(r *Role) {
 		if isActivated || willRunAgain {
 			p.addInputs(r, &x, u)
 		}
-		if !ok && len(x.fields) == 1 { // it has no inputs
+		if !ok && len(x.Given) == 1 { // it has no inputs
 			continue
 		}
 		if !ok {

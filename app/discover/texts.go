@@ -226,18 +226,18 @@ func (f *adoptedFile) addContent(m *Machine, v *vault) {
 
 	switch {
 	case isPlain && f.needsSource():
-		x.setContent("source", r.store(f.path, f.raw))
+		x.SetContent("source", r.store(f.path, f.raw))
 		return
 	case isPlain:
-		x.setContent(r.public(f.path, f.raw))
+		x.SetContent(r.public(f.path, f.raw))
 		return
 	case !isEncrypted:
-		x.setContent("source", r.store(f.path, text))
+		x.SetContent("source", r.store(f.path, text))
 	case f.isDeclared:
 		x.Comment = staysEncrypted(f.path, cmp.Or(string(f.obstacle), "not every user may read it"))
 		return
 	default:
-		x.setContent("content", v.keepFile(r, f.path, text))
+		x.SetContent("content", v.keepFile(r, f.path, text))
 		x.mayBePlain = f.obstacle == ""
 	}
 

@@ -200,8 +200,8 @@ func parseRule(x Resource, rule ufw.Rule) (d *ufw.Declared, why string) {
 		return nil, "ufw_rule has no source ports"
 	}
 	fields := map[string]any{"action": "allow", "direction": "in", "proto": "any"}
-	for _, f := range x.fields {
-		fields[f.name] = f.value
+	for _, f := range x.Given {
+		fields[f.Name] = f.Value
 	}
 	raw, _ := json.Marshal(fields) // it has only strings and numbers
 	d, err := ufw.Parse(raw)

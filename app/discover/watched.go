@@ -6,6 +6,7 @@ import (
 	"os"
 	"path"
 
+	"gyrum.ai/app/discover/role"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/manifest/document"
@@ -49,5 +50,5 @@ func AddInputs(root *os.Root, unit drift.Resource, field string, ids []string) (
 	if err != nil {
 		return "", fmt.Errorf("%s in %s cannot be edited automatically: %w", unit.ID, name, err)
 	}
-	return name, rewrite(root, name, changed)
+	return name, role.Rewrite(root, name, changed)
 }

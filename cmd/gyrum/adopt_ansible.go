@@ -8,6 +8,7 @@ import (
 
 	"gyrum.ai/app/adopt/ansible"
 	"gyrum.ai/app/discover"
+	"gyrum.ai/app/discover/role"
 	"gyrum.ai/engine/catalog"
 )
 
@@ -28,7 +29,7 @@ func (p *program) adoptAnsible(path string) error {
 	var names []string
 	var exists error
 	for _, r := range roles {
-		if err := discover.Write(root, r); errors.Is(err, discover.ErrExists) { // perhaps another playbook uses the role, too
+		if err := discover.Write(root, r); errors.Is(err, role.ErrExists) { // perhaps another playbook uses the role, too
 			exists = err
 			p.say("%v and stays as it is", err)
 			continue
@@ -43,7 +44,7 @@ func (p *program) adoptAnsible(path string) error {
 	if len(names) == 0 {
 		return fmt.Errorf("nothing was written: %w", exists)
 	}
-	if err := discover.AddRoles(root, "", names); err != nil {
+	if err := role.AddRoles(root, "", names); err != nil {
 		return err
 	}
 	c, err := p.openCatalog()

@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"gyrum.ai/app/author/starter"
-	"gyrum.ai/app/discover"
+	"gyrum.ai/app/discover/role"
 	"gyrum.ai/app/ui/exit"
 	"gyrum.ai/app/ui/term"
 	"gyrum.ai/app/ui/text"
@@ -80,7 +80,7 @@ them. add overwrites no file. Commit role-library.json, by which role update rec
 			} else if err != nil {
 				return err
 			}
-			if err := discover.AddRoles(root, p.flags.host, roleNames(roles)); err != nil {
+			if err := role.AddRoles(root, p.flags.host, roleNames(roles)); err != nil {
 				return err
 			}
 			if err := starter.RefreshSchemas(root); err != nil {

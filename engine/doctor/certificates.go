@@ -12,12 +12,12 @@ import (
 	"strings"
 	"time"
 
-	"gyrum.ai/engine/host/systemd"
 	"gyrum.ai/internal/format/certfile"
 	"gyrum.ai/internal/record/verdict"
 	"gyrum.ai/internal/system/files"
 	"gyrum.ai/internal/system/fsys"
 	"gyrum.ai/internal/system/ports"
+	"gyrum.ai/internal/system/sdbus"
 	"gyrum.ai/internal/system/services"
 	"gyrum.ai/internal/util/tool"
 )
@@ -246,7 +246,7 @@ func (s *tlsService) renewalOf(presented *x509.Certificate) (renewal string) {
 func (s *tlsService) hasStartedSince(ctx context.Context, file string) bool {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), toolTime)
 	defer cancel()
-	bus := &systemd.Bus{}
+	bus := &sdbus.Client{}
 	defer bus.Close()
 
 	unit, err := bus.Properties(ctx, s.Unit)

@@ -6,8 +6,8 @@ import (
 	"path"
 	"slices"
 
-	"gyrum.ai/engine/host/systemd"
 	"gyrum.ai/internal/record/verdict"
+	"gyrum.ai/internal/system/sdbus"
 	"gyrum.ai/internal/util/tool"
 )
 
@@ -15,7 +15,7 @@ import (
 func down(ctx context.Context, m Machine, states map[string]verdict.Unit) (found []Finding) {
 	ctx, cancel := context.WithTimeout(ctx, toolTime)
 	defer cancel()
-	bus := &systemd.Bus{}
+	bus := &sdbus.Client{}
 	defer bus.Close()
 	for _, name := range slices.Sorted(maps.Keys(m.Started)) {
 		isTimer := path.Ext(name) == ".timer" // its job does not run without it

@@ -13,6 +13,7 @@ import (
 	"gyrum.ai/engine/host/systemd"
 	"gyrum.ai/internal/effect/unitlog"
 	"gyrum.ai/internal/record/verdict"
+	"gyrum.ai/internal/system/sdbus"
 	"gyrum.ai/internal/util/lazy"
 )
 
@@ -21,7 +22,7 @@ const maxDetailed = 24
 
 // awaitRestarts waits for the services whose restart is pending, and until those that have just been restarted several times had the
 // time to fail again. It reports whether it has waited.
-func awaitRestarts(ctx context.Context, all []systemd.Surveyed) bool {
+func awaitRestarts(ctx context.Context, all []sdbus.Surveyed) bool {
 	var waited atomic.Bool
 	var wait sync.WaitGroup
 	for _, u := range all {
@@ -36,7 +37,7 @@ func awaitRestarts(ctx context.Context, all []systemd.Surveyed) bool {
 			})
 		case young.Wait > 0:
 			waited.Store(true)
-			wait.Go(func() { systemd.Sleep(ctx, young.Wait+time.Second/10) })
+			wait.Go(func() { sdbus.Sleep(ctx, young.Wait+time.Second/10) })
 		}
 	}
 	wait.Wait()
@@ -46,7 +47,7 @@ func awaitRestarts(ctx context.Context, all []systemd.Surveyed) bool {
 func awaitRestart(ctx context.Context, unit string) bool {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
-	bus := &systemd.Bus{}
+	bus := &sdbus.Client{}
 	defer bus.Close()
 	p, err := bus.Properties(ctx, unit)
 	if err != nil {
@@ -57,7 +58,7 @@ func awaitRestart(ctx context.Context, unit string) bool {
 }
 
 // hasEventfulHistory reports whether a unit has failed or was restarted, or is a job that may be about to fail again.
-func hasEventfulHistory(u systemd.Surveyed) bool {
+func hasEventfulHistory(u sdbus.Surveyed) bool {
 	if isOfGyrumOrLogin(u.ID) {
 		return false
 	}
@@ -66,10 +67,10 @@ func hasEventfulHistory(u systemd.Surveyed) bool {
 
 // addDetails adds what kind of unit each possible finding is about, and its history. What cannot be read excuses nothing.
 // The error is that of the journal, without which a crash between two looks goes unnoticed.
-func (s *unitSurvey) addDetails(ctx context.Context, all []systemd.Surveyed) error {
+func (s *unitSurvey) addDetails(ctx context.Context, all []sdbus.Surveyed) error {
 	ctx, cancel := context.WithTimeout(ctx, toolTime)
 	defer cancel()
-	bus := &systemd.Bus{}
+	bus := &sdbus.Client{}
 	defer bus.Close()
 
 	var eventful []string
@@ -99,7 +100,7 @@ func (s *unitSurvey) addDetails(ctx context.Context, all []systemd.Surveyed) err
 }
 
 // addHistories adds the runs of some of the units, and of their families.
-func (s *unitSurvey) addHistories(ctx context.Context, all []systemd.Surveyed, names []string) error {
+func (s *unitSurvey) addHistories(ctx context.Context, all []sdbus.Surveyed, names []string) error {
 	if len(names) == 0 {
 		return nil
 	}
@@ -130,7 +131,7 @@ func (s *unitSurvey) withFamilies(units []string) []string {
 }
 
 // isJob reports whether a service runs on demand and then ends.
-func isJob(p systemd.Properties) bool {
+func isJob(p sdbus.Properties) bool {
 	if p.Type == "oneshot" {
 		return !p.RemainAfterExit
 	}
@@ -145,7 +146,7 @@ func isJob(p systemd.Properties) bool {
 var serialNumber = lazy.Regexp(`[0-9a-f]*[0-9][0-9a-f]*`)
 
 // familyOf returns the pattern for the names of an instance or a transient unit and its siblings, or "" for any other unit.
-func familyOf(p systemd.Properties) string {
+func familyOf(p sdbus.Properties) string {
 	kind := path.Ext(p.ID)
 	if template, _, isInstance := strings.Cut(p.ID, "@"); isInstance {
 		return template + "@*" + kind
@@ -159,7 +160,7 @@ func familyOf(p systemd.Properties) string {
 }
 
 // observe returns what a survey shows of a unit.
-func observe(u systemd.Surveyed) verdict.Service {
+func observe(u sdbus.Surveyed) verdict.Service {
 	observed := verdict.Service{
 		Phase:    verdict.PhaseOf(u.ActiveState, u.SubState),
 		Age:      math.MaxInt64, // a survey has the age only of restarted units, and one that reloads has got past its start
@@ -174,7 +175,7 @@ func observe(u systemd.Surveyed) verdict.Service {
 }
 
 // loops reports whether a unit is between two of its crashes.
-func (s *unitSurvey) loops(u systemd.Surveyed) bool {
+func (s *unitSurvey) loops(u sdbus.Surveyed) bool {
 	observed := observe(u)
 	observed.Runs = s.history[u.ID]
 	return verdict.Stays(observed, verdict.InSurvey).Outlook == verdict.Loops

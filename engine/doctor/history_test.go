@@ -3,27 +3,27 @@ package doctor
 import (
 	"testing"
 
-	"gyrum.ai/engine/host/systemd"
 	"gyrum.ai/internal/system/pkgdb"
+	"gyrum.ai/internal/system/sdbus"
 )
 
 func TestKindsOfUnits(t *testing.T) {
 	const transient = "/run/systemd/transient/unit"
 	for _, c := range []struct {
-		unit   systemd.Properties
+		unit   sdbus.Properties
 		job    bool
 		family string
 	}{
-		{systemd.Properties{ID: "nginx.service", Type: "forking"}, false, ""},
-		{systemd.Properties{ID: "php8.2-fpm.service", Type: "notify"}, false, ""},
-		{systemd.Properties{ID: "ufw.service", Type: "oneshot", RemainAfterExit: true}, false, ""},
-		{systemd.Properties{ID: "backup.service", Type: "oneshot"}, true, ""},
-		{systemd.Properties{ID: "report.service", Type: "simple", TriggeredBy: []string{"report.timer"}}, true, ""},
-		{systemd.Properties{ID: "docker.service", Type: "notify", TriggeredBy: []string{"docker.socket"}}, false, ""},
-		{systemd.Properties{ID: "echo@3-192.0.2.1:7.service", TriggeredBy: []string{"echo.socket"}}, true, "echo@*.service"},
-		{systemd.Properties{ID: "run-r3fa9c.service", Fragment: transient}, false, "run-r*.service"},
-		{systemd.Properties{ID: "run-p12-i34.scope", Fragment: transient}, false, "run-p*-i*.scope"},
-		{systemd.Properties{ID: "import.service", Fragment: transient}, false, ""},
+		{sdbus.Properties{ID: "nginx.service", Type: "forking"}, false, ""},
+		{sdbus.Properties{ID: "php8.2-fpm.service", Type: "notify"}, false, ""},
+		{sdbus.Properties{ID: "ufw.service", Type: "oneshot", RemainAfterExit: true}, false, ""},
+		{sdbus.Properties{ID: "backup.service", Type: "oneshot"}, true, ""},
+		{sdbus.Properties{ID: "report.service", Type: "simple", TriggeredBy: []string{"report.timer"}}, true, ""},
+		{sdbus.Properties{ID: "docker.service", Type: "notify", TriggeredBy: []string{"docker.socket"}}, false, ""},
+		{sdbus.Properties{ID: "echo@3-192.0.2.1:7.service", TriggeredBy: []string{"echo.socket"}}, true, "echo@*.service"},
+		{sdbus.Properties{ID: "run-r3fa9c.service", Fragment: transient}, false, "run-r*.service"},
+		{sdbus.Properties{ID: "run-p12-i34.scope", Fragment: transient}, false, "run-p*-i*.scope"},
+		{sdbus.Properties{ID: "import.service", Fragment: transient}, false, ""},
 	} {
 		if isJob(c.unit) != c.job || familyOf(c.unit) != c.family {
 			t.Errorf("%s: job %v, family %q", c.unit.ID, isJob(c.unit), familyOf(c.unit))

@@ -10,12 +10,12 @@ import (
 	"strings"
 	"time"
 
-	"gyrum.ai/engine/host/systemd"
 	"gyrum.ai/internal/effect/unitlog"
 	"gyrum.ai/internal/record/verdict"
 	"gyrum.ai/internal/system/files"
 	"gyrum.ai/internal/system/fsys"
 	"gyrum.ai/internal/system/initroot"
+	"gyrum.ai/internal/system/sdbus"
 	"gyrum.ai/internal/util/tool"
 )
 
@@ -39,7 +39,7 @@ func jobs(ctx context.Context, m Machine) (found []Finding) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, toolTime)
 	defer cancel()
-	bus := &systemd.Bus{}
+	bus := &sdbus.Client{}
 	defer bus.Close()
 	var forgotten []string
 	for _, name := range slices.Sorted(maps.Keys(m.Started)) {
@@ -72,7 +72,7 @@ func jobs(ctx context.Context, m Machine) (found []Finding) {
 
 // mayHideFailure reports whether only the journal knows the last result of a job. systemd forgets a
 // failure at the next start, at a reboot, and with reset-failed.
-func mayHideFailure(job systemd.Properties) bool {
+func mayHideFailure(job sdbus.Properties) bool {
 	isStarting := job.ActiveState == "activating" && job.SubState == "start"
 	return job.LoadState == "loaded" && (job.ActiveState == "inactive" || isStarting)
 }
@@ -86,7 +86,7 @@ func FailedJob(ctx context.Context, timer string) (string, error) {
 
 	ctx, cancel := context.WithTimeout(ctx, toolTime)
 	defer cancel()
-	bus := &systemd.Bus{}
+	bus := &sdbus.Client{}
 	defer bus.Close()
 
 	unit, err := bus.Properties(ctx, timer)
@@ -114,7 +114,7 @@ func FailedJob(ctx context.Context, timer string) (string, error) {
 }
 
 // runsOf returns the latest runs of a job.
-func runsOf(ctx context.Context, job systemd.Properties) (verdict.History, error) {
+func runsOf(ctx context.Context, job sdbus.Properties) (verdict.History, error) {
 	if job.InactiveExit == 0 {
 		return unitlog.Earlier(ctx, job.ID)
 	}
@@ -124,7 +124,7 @@ func runsOf(ctx context.Context, job systemd.Properties) (verdict.History, error
 }
 
 // disabled finds a timer that runs only until the next reboot.
-func disabled(ctx context.Context, bus *systemd.Bus, timer string) []Finding {
+func disabled(ctx context.Context, bus *sdbus.Client, timer string) []Finding {
 	state, err := bus.FileState(ctx, timer)
 	if err != nil {
 		return unanswered(timer, timer+" is enabled", err, "systemctl is-enabled "+tool.ShellQuote(timer))
@@ -158,7 +158,7 @@ func notice(timer string) []Finding {
 }
 
 // hanging finds a job that keeps its timer from starting it again. One with a time limit fails instead.
-func hanging(job systemd.Properties, now time.Time) []Finding {
+func hanging(job sdbus.Properties, now time.Time) []Finding {
 	isUnlimited := job.Type == "oneshot" && job.StartTimeout == 0
 	if job.ActiveState != "activating" || !isUnlimited || now.Sub(time.Unix(0, job.InactiveExit)) < longestJob {
 		return nil

@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"gyrum.ai/engine/host/systemd"
 	"gyrum.ai/internal/record/verdict"
+	"gyrum.ai/internal/system/sdbus"
 )
 
 func TestAJobHangsOnlyWithoutATimeLimit(t *testing.T) {
@@ -20,7 +20,7 @@ func TestAJobHangsOnlyWithoutATimeLimit(t *testing.T) {
 		{"activating", 25 * time.Hour, 72 * time.Hour, 0},
 		{"inactive", 25 * time.Hour, 0, 0},
 	} {
-		job := systemd.Properties{ID: "a.service", Type: "oneshot", ActiveState: test.state, InactiveExit: now.Add(-test.age).UnixNano(), StartTimeout: test.limit}
+		job := sdbus.Properties{ID: "a.service", Type: "oneshot", ActiveState: test.state, InactiveExit: now.Add(-test.age).UnixNano(), StartTimeout: test.limit}
 		if found := hanging(job, now); len(found) != test.want {
 			t.Errorf("%+v: %v", test, found)
 		}

@@ -24,19 +24,20 @@ import (
 	"gyrum.ai/internal/system/fsys"
 	"gyrum.ai/internal/system/initroot"
 	"gyrum.ai/internal/system/ports"
+	"gyrum.ai/internal/system/sdbus"
 	"gyrum.ai/internal/util/tool"
 )
 
 // maxUnits limits the units whose last messages are read.
 const maxUnits = 10
 
-func survey(ctx context.Context, named []string) ([]systemd.Surveyed, error) {
+func survey(ctx context.Context, named []string) ([]sdbus.Surveyed, error) {
 	ctx, cancel := context.WithTimeout(ctx, toolTime)
 	defer cancel()
-	bus := &systemd.Bus{}
+	bus := &sdbus.Client{}
 	defer bus.Close()
 	all, err := bus.Survey(ctx, named)
-	slices.SortFunc(all, func(a, b systemd.Surveyed) int { return strings.Compare(a.ID, b.ID) })
+	slices.SortFunc(all, func(a, b sdbus.Surveyed) int { return strings.Compare(a.ID, b.ID) })
 	return all, err
 }
 
@@ -62,7 +63,7 @@ func units(ctx context.Context, m Machine) ([]Finding, unitSurvey) {
 		return unanswered("systemd", "units have failed", err, "systemctl --failed"), unitSurvey{}
 	}
 	// The undo's unit starts again and again while an apply outlasts its time for a confirmation.
-	all = slices.DeleteFunc(all, func(u systemd.Surveyed) bool {
+	all = slices.DeleteFunc(all, func(u sdbus.Surveyed) bool {
 		isWaitingUndo := u.ID == files.UndoUnit+".service" && u.ActiveState != "failed"
 		return isWaitingUndo || strings.HasPrefix(u.ID, "docker-") && containerScope().MatchString(u.ID)
 	})
@@ -101,7 +102,7 @@ func units(ctx context.Context, m Machine) ([]Finding, unitSurvey) {
 }
 
 // unitStates returns the states of the units that the catalog names, of their parts, and of those that may be a finding.
-func unitStates(m Machine, all []systemd.Surveyed) map[string]verdict.Unit {
+func unitStates(m Machine, all []sdbus.Surveyed) map[string]verdict.Unit {
 	states := map[string]verdict.Unit{}
 	for name, id := range m.Started { // also those that are not loaded
 		states[name] = verdict.Unit{Resource: id, Inactive: path.Ext(name) == ".service"}
@@ -123,7 +124,7 @@ func unitStates(m Machine, all []systemd.Surveyed) map[string]verdict.Unit {
 }
 
 // remainsOf returns what is left of a service that has exited and stays active.
-func remainsOf(u systemd.Surveyed) verdict.Leftover {
+func remainsOf(u sdbus.Surveyed) verdict.Leftover {
 	// A static address ends the DHCP client that ifup has left there.
 	isOfIfup := u.ID == "networking.service" || strings.HasPrefix(u.ID, "ifup@")
 	switch {
@@ -137,7 +138,7 @@ func remainsOf(u systemd.Surveyed) verdict.Leftover {
 	return verdict.NoProcess
 }
 
-func waitsToRestart(u systemd.Surveyed) bool { return strings.HasPrefix(u.SubState, "auto-restart") }
+func waitsToRestart(u sdbus.Surveyed) bool { return strings.HasPrefix(u.SubState, "auto-restart") }
 
 // AddLogs adds the last messages of their units to the first findings about broken units.
 func AddLogs(ctx context.Context, m Machine, found []*verdict.Finding) {
@@ -154,7 +155,7 @@ func AddLogs(ctx context.Context, m Machine, found []*verdict.Finding) {
 }
 
 // activeFor returns how long ago a restarted unit last became active.
-func activeFor(u systemd.Surveyed) time.Duration {
+func activeFor(u sdbus.Surveyed) time.Duration {
 	var now unix.Timespec
 	if unix.ClockGettime(unix.CLOCK_MONOTONIC, &now) != nil {
 		return math.MaxInt64

@@ -14,6 +14,7 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"gyrum.ai/engine/plugin/internal/codecache"
 	"gyrum.ai/internal/util/tinywasm"
 )
 
@@ -45,8 +46,8 @@ var tinyModule = tiny(`{"results":[{"observed":{"tiny":true}}]}`, func(m *tinywa
 
 func compiledFiles(t *testing.T, dir string) (files []string) {
 	t.Helper()
-	err := filepath.WalkDir(filepath.Join(dir, compiledDir), func(path string, d fs.DirEntry, err error) error {
-		if err == nil && !d.IsDir() && d.Name() != sealName && d.Name() != outlineName {
+	err := filepath.WalkDir(filepath.Join(dir, codecache.CompiledDir), func(path string, d fs.DirEntry, err error) error {
+		if err == nil && !d.IsDir() && d.Name() != codecache.SealName && d.Name() != codecache.OutlineName {
 			files = append(files, path)
 		}
 		return err
@@ -76,7 +77,7 @@ func TestTheCacheIsMadeAndUsed(t *testing.T) {
 	if after, err := os.Stat(files[0]); err != nil || !os.SameFile(before, after) {
 		t.Errorf("the entry was not used but written anew: %v", err)
 	}
-	for _, path := range append(files, dir, filepath.Join(dir, compiledDir)) {
+	for _, path := range append(files, dir, filepath.Join(dir, codecache.CompiledDir)) {
 		if info, err := os.Stat(path); err != nil || info.Mode().Perm()&0o077 != 0 {
 			t.Errorf("%s is open to others: %v %v", path, info.Mode(), err)
 		}
@@ -110,7 +111,7 @@ func TestDamagedEntriesAreCompiledAnew(t *testing.T) {
 	if err := os.WriteFile(path, sound[:100], 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if err := seal(filepath.Dir(filepath.Dir(path))); err != nil {
+	if err := codecache.Seal(filepath.Dir(filepath.Dir(path))); err != nil {
 		t.Fatal(err)
 	}
 	if log := cacheTry(t, dir); !strings.Contains(log, "recompiling") {
@@ -126,13 +127,13 @@ func TestAnEntryWithoutItsOutlineIsCompiledAnew(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "cache")
 	cacheTry(t, dir)
 	entry := filepath.Dir(filepath.Dir(compiledFiles(t, dir)[0]))
-	outline := filepath.Join(entry, outlineName)
+	outline := filepath.Join(entry, codecache.OutlineName)
 	sound, err := os.ReadFile(outline)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for name, damage := range map[string]func() error{
-		"missing":   func() error { return errors.Join(os.Remove(outline), seal(entry)) },
+		"missing":   func() error { return errors.Join(os.Remove(outline), codecache.Seal(entry)) },
 		"truncated": func() error { return os.WriteFile(outline, sound[:len(sound)/2], 0o600) },
 	} {
 		if err := damage(); err != nil {

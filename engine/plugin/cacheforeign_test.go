@@ -7,7 +7,10 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
+
+	"gyrum.ai/engine/plugin/internal/codecache"
 )
 
 // The store must not load files of other users from its own cache folder. Such files may be left from a time when other
@@ -41,7 +44,7 @@ func TestEntriesThatAreNotOurs(t *testing.T) {
 			t.Fatal(err)
 		}
 		// An attacker could also write a matching seal file.
-		if err := seal(filepath.Dir(filepath.Dir(entry))); err != nil {
+		if err := codecache.Seal(filepath.Dir(filepath.Dir(entry))); err != nil {
 			t.Fatal(err)
 		}
 		if err := spoil(dir, entry); err != nil {
@@ -55,7 +58,7 @@ func TestEntriesThatAreNotOurs(t *testing.T) {
 			continue
 		}
 		info, err := os.Lstat(entry)
-		if err != nil || !info.Mode().IsRegular() || owner(info) != 0 {
+		if err != nil || !info.Mode().IsRegular() || info.Sys().(*syscall.Stat_t).Uid != 0 {
 			t.Errorf("%s was used, or nothing took its place: %v", name, err)
 		} else if got, _ := os.ReadFile(entry); !bytes.Equal(got, sound) {
 			t.Errorf("%s: what was planted stands there still", name)
@@ -76,7 +79,7 @@ func TestTheCodeOfAnotherVersionOfTheRuntime(t *testing.T) {
 	if err := os.Rename(versioned, old); err != nil {
 		t.Fatal(err)
 	}
-	if err := seal(filepath.Dir(versioned)); err != nil {
+	if err := codecache.Seal(filepath.Dir(versioned)); err != nil {
 		t.Fatal(err)
 	}
 	cacheTry(t, dir)
@@ -96,7 +99,7 @@ func TestTheCodeOfAnotherVersionOfTheRuntime(t *testing.T) {
 	if err := os.WriteFile(entry, raw, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if err := seal(filepath.Dir(versioned)); err != nil {
+	if err := codecache.Seal(filepath.Dir(versioned)); err != nil {
 		t.Fatal(err)
 	}
 	cacheTry(t, dir)

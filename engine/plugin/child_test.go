@@ -18,6 +18,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"gyrum.ai/engine/plugin/internal/codecache"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/util/canonical"
 	"gyrum.ai/internal/util/poll"
@@ -378,7 +379,7 @@ func TestTheCacheHoldsNoCodeOfOthers(t *testing.T) {
 	if o := observeOne(t, s, &fakeHost{}, probeResource("/a")); string(o[0].Observed) != `{"tiny":true}` {
 		t.Errorf("%+v", o[0].Unobservable)
 	}
-	if list, err := os.ReadDir(filepath.Join(dir, compiledDir)); err == nil && len(list) > 0 {
+	if list, err := os.ReadDir(filepath.Join(dir, codecache.CompiledDir)); err == nil && len(list) > 0 {
 		t.Errorf("the cache has %v", list)
 	}
 }

@@ -7,12 +7,14 @@ import (
 	"os/exec"
 	"slices"
 	"testing"
+
+	"gyrum.ai/engine/plugin/internal/codecache"
 )
 
 func TestAWarmCacheOnACPUWithoutTheCompiler(t *testing.T) {
 	const variable = "GYRUM_TEST_WARM_CACHE"
 	if dir := os.Getenv(variable); dir != "" {
-		if runsNativeCode() {
+		if codecache.RunsNativeCode() {
 			t.Fatal("the compiler is still in use")
 		}
 		cacheTry(t, dir)
@@ -20,13 +22,13 @@ func TestAWarmCacheOnACPUWithoutTheCompiler(t *testing.T) {
 	}
 	dir := t.TempDir() + "/cache"
 	cacheTry(t, dir)
-	before := writtenIn(dir + "/" + compiledDir)
+	before := codecache.WrittenIn(dir + "/" + codecache.CompiledDir)
 	child := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$")
 	child.Env = append(os.Environ(), variable+"="+dir, "GODEBUG=cpu.sse41=off")
 	if out, err := child.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	if after := writtenIn(dir + "/" + compiledDir); len(before) == 0 || !slices.Equal(before, after) {
+	if after := codecache.WrittenIn(dir + "/" + codecache.CompiledDir); len(before) == 0 || !slices.Equal(before, after) {
 		t.Errorf("the cache had %v and has %v", before, after)
 	}
 }

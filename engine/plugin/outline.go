@@ -3,21 +3,12 @@ package plugin
 import (
 	"context"
 	"encoding/binary"
-	"errors"
-	"fmt"
-	"os"
 	"slices"
-	"syscall"
 
-	"github.com/tetratelabs/wazero"
+	"gyrum.ai/engine/plugin/internal/codecache"
 )
 
-// wazero validates a module whenever it loads it, also if the native code comes from the cache. That takes most of the time, and for
-// nothing: the native code was made from validated functions, and nobody runs the others. So the cache has the native code under the
-// name of the module's outline, which is the same module with empty functions, and the engine loads that.
-
-// outlineName is the file of an entry that has the outline.
-const outlineName = "outline.wasm"
+// The cache of native code loads a module by its outline; package codecache says why.
 
 // codeSection is the number of the section with the functions.
 const codeSection = 10
@@ -47,44 +38,11 @@ func outlineOf(module []byte) ([]byte, error) {
 	return out, r.err
 }
 
-// errStale is the error for native code that wazero did not use, perhaps because the processor is another one.
-var errStale = errors.New("the compiled code is not for this machine")
-
-// loadOutline loads the native code of a module from its folder in the cache.
-func loadOutline(ctx context.Context, dir string, outline []byte, before []string, c wazero.RuntimeConfig) (*native, error) {
-	n, err := compileIn(ctx, dir, outline, c)
-	if err == nil && !slices.Equal(before, writtenIn(dir)) { // the outline itself was compiled
-		n.close(ctx)
-		return nil, errStale
-	}
-	return n, err
-}
-
-// writtenIn lists when each compiled file in a folder was written.
-func writtenIn(dir string) (files []string) {
-	for _, path := range compiledIn(dir) {
-		if info, err := os.Lstat(path); err == nil {
-			files = append(files, fmt.Sprint(path, info.ModTime().UnixNano(), info.Size(), info.Sys().(*syscall.Stat_t).Ino))
-		}
-	}
-	return files
-}
-
-// keepForOutline gives the native code of a module in a folder of the cache the name under which wazero looks for the outline's.
-func keepForOutline(ctx context.Context, dir string, outline []byte, c wazero.RuntimeConfig) error {
-	module := compiledIn(dir)
-	if len(module) != 1 {
-		return fmt.Errorf("there are %d compiled files and not one", len(module))
-	}
-	n, err := compileIn(ctx, dir, outline, c)
+// compileCached compiles a module into an entry of the cache.
+func (s *sandbox) compileCached(ctx context.Context, raw []byte, entry string) (*codecache.Native, error) {
+	outline, err := outlineOf(raw)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	n.close(ctx)
-	for _, name := range compiledIn(dir) {
-		if name != module[0] {
-			return os.Rename(module[0], name)
-		}
-	}
-	return nil // the module has no functions
+	return s.cache.Compile(ctx, raw, outline, entry, s.config())
 }

@@ -6,6 +6,7 @@ import (
 	"testing/fstest"
 
 	"gyrum.ai/engine/host"
+	"gyrum.ai/engine/plugin/internal/codecache"
 	"gyrum.ai/internal/util/canonical"
 	"gyrum.ai/internal/util/tinywasm"
 )
@@ -130,12 +131,12 @@ func TestAnApplyModuleDoesNotLinkWhereAPluginObserves(t *testing.T) {
 	modules := probeModules(t)
 	s := newTestStore(t, modules, CacheConfig{}, testLimits())
 	box := s.types["probe"].observe
-	n, err := compileIn(t.Context(), "", modules["probe.apply.wasm"].Data, box.config())
+	n, err := codecache.CompileIn(t.Context(), "", modules["probe.apply.wasm"].Data, box.config())
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer n.close(t.Context())
-	if err := box.populate(t.Context(), n.runtime); err != nil {
+	defer n.Close(t.Context())
+	if err := box.populate(t.Context(), n.Runtime); err != nil {
 		t.Fatal(err)
 	}
 	box.native = n

@@ -12,6 +12,7 @@ import (
 	"github.com/tetratelabs/wazero/api"
 
 	"gyrum.ai/engine/host"
+	"gyrum.ai/engine/plugin/internal/codecache"
 	"gyrum.ai/internal/util/canonical"
 )
 
@@ -21,7 +22,7 @@ type sandbox struct {
 	manifest *Manifest
 	phase    Phase
 	modules  fs.FS
-	cache    *cache
+	cache    *codecache.Cache
 	limits   Limits
 	// child runs the module in a separate process. It is nil if the module is part of the program, which runs it in
 	// this process.
@@ -35,7 +36,7 @@ type sandbox struct {
 	hashed error
 
 	load   sync.Once
-	native *native
+	native *codecache.Native
 	// brakes is set if the module looks by itself whether it must stop.
 	brakes bool
 	failed error
@@ -110,7 +111,7 @@ func (s *sandbox) open() error {
 
 // loadCached returns the native code of a built-in module from the cache, or nil. The cache has it under the module's digest, so the
 // module itself need not be unpacked.
-func (s *sandbox) loadCached() *native {
+func (s *sandbox) loadCached() *codecache.Native {
 	if s.child != nil || s.standsFor != nil {
 		return nil
 	}
@@ -118,29 +119,29 @@ func (s *sandbox) loadCached() *native {
 	if err != nil {
 		return nil
 	}
-	entry := s.cache.find(strings.TrimPrefix(digest, "sha256:"))
+	entry := s.cache.Find(strings.TrimPrefix(digest, "sha256:"))
 	if entry == nil {
 		return nil
 	}
-	shape, err := s.judge(entry.outline, digest)
+	shape, err := s.judge(entry.Outline, digest)
 	if err != nil {
 		return nil // the module itself gives the reason
 	}
 	s.brakes = shape.hasBrakes()
-	return s.cache.load(entry, s.config())
+	return s.cache.Load(entry, s.config())
 }
 
 // compile prepares the module to run in this process. entry is its name in the cache.
 func (s *sandbox) compile(raw []byte, entry string) error {
 	// All callers share the loaded module, so loading does not stop when the context of the first caller ends.
 	ctx := context.Background()
-	var n *native
+	var n *codecache.Native
 	var err error
 	if s.standsFor != nil {
-		n, err = compileIn(ctx, "", raw, s.config())
+		n, err = codecache.CompileIn(ctx, "", raw, s.config())
 		s.standsFor.interpreted.Store(err == nil)
 	} else {
-		n, err = s.cache.compile(ctx, raw, entry, s.config())
+		n, err = s.compileCached(ctx, raw, entry)
 	}
 	if err != nil {
 		return err
@@ -149,10 +150,10 @@ func (s *sandbox) compile(raw []byte, entry string) error {
 }
 
 // adopt makes compiled code that of this module.
-func (s *sandbox) adopt(n *native) error {
+func (s *sandbox) adopt(n *codecache.Native) error {
 	ctx := context.Background()
-	if err := s.populate(ctx, n.runtime); err != nil {
-		n.close(ctx)
+	if err := s.populate(ctx, n.Runtime); err != nil {
+		n.Close(ctx)
 		return err
 	}
 	s.native = n
@@ -196,7 +197,7 @@ func (s *sandbox) close(ctx context.Context) {
 	s.dropIdle(ctx)
 	s.dropSpares()
 	if s.loaded.Load() && s.native != nil && s.running.Load() == 0 { // a call that host.Attend left behind still needs the native code
-		s.native.close(ctx)
+		s.native.Close(ctx)
 	}
 }
 

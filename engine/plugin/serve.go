@@ -14,6 +14,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"gyrum.ai/engine/plugin/internal/codecache"
 	"gyrum.ai/internal/util/canonical"
 )
 
@@ -78,7 +79,7 @@ func serve(in io.Reader, out io.Writer) error {
 	if err := limitProcess(s.Limits); err != nil {
 		return errors.Join(err, message{kind: kindBroken, word: "its process cannot be limited: " + err.Error()}.write(out))
 	}
-	store := &Store{limits: s.Limits, cache: new(cache)}
+	store := &Store{limits: s.Limits, cache: new(codecache.Cache)}
 	box := store.plugin(s.Manifest, nil, true).module(s.Phase)
 	box.hash.Do(func() { box.digest = canonical.Digest(m.body) })
 	box.load.Do(func() { box.failed = box.compile(m.body, "") })

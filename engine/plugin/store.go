@@ -11,13 +11,21 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"gyrum.ai/engine/plugin/internal/codecache"
 	"gyrum.ai/internal/util/canonical"
 )
+
+// CacheConfig sets where compiled modules and traces are stored.
+type CacheConfig struct {
+	// Dir is the cache folder. The store verifies the folder and its parents before it uses any file in it. An empty
+	// Dir disables the cache.
+	Dir string
+}
 
 // Store holds the plugins of a process. It loads each module at its first use.
 type Store struct {
 	types  map[string]*pair
-	cache  *cache
+	cache  *codecache.Cache
 	traces *traceStore // nil without a cache
 	limits Limits
 	// own is set if the modules given to NewStore are part of the program.
@@ -66,7 +74,7 @@ func NewStore(modules fs.FS, c CacheConfig, log func(string), options ...StoreOp
 		o(s)
 	}
 	s.ctx, s.stop = context.WithCancel(context.Background())
-	if s.cache = openCache(c, log); s.cache.dir != "" {
+	if s.cache = codecache.Open(c.Dir, log); s.cache.Dir != "" {
 		s.traces = &traceStore{cache: s.cache}
 	}
 	names, err := fs.Glob(modules, "*.json")
@@ -277,4 +285,4 @@ func (s *Store) Prime(types ...string) map[string]error {
 }
 
 // Cache returns the cache folder for compiled modules and traces. It is empty if the store has no cache.
-func (s *Store) Cache() string { return s.cache.dir }
+func (s *Store) Cache() string { return s.cache.Dir }

@@ -14,6 +14,7 @@ import (
 	"pgregory.net/rapid"
 
 	"gyrum.ai/engine/host"
+	"gyrum.ai/engine/plugin/internal/codecache"
 	"gyrum.ai/engine/plugin/tape"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/util/seed"
@@ -85,17 +86,17 @@ func tracedDir(t testing.TB) string {
 	shared := filepath.Join(sharedDir(t), "cache")
 	probeStore(t, testLimits()).Prime("probe")
 	dir := filepath.Join(t.TempDir(), "cache")
-	if err := os.CopyFS(filepath.Join(dir, compiledDir), os.DirFS(filepath.Join(shared, compiledDir))); err != nil {
+	if err := os.CopyFS(filepath.Join(dir, codecache.CompiledDir), os.DirFS(filepath.Join(shared, codecache.CompiledDir))); err != nil {
 		t.Fatal(err)
 	}
-	for _, path := range []string{dir, filepath.Join(dir, compiledDir)} {
+	for _, path := range []string{dir, filepath.Join(dir, codecache.CompiledDir)} {
 		if err := os.Chmod(path, 0o700); err != nil {
 			t.Fatal(err)
 		}
 	}
-	list, _ := os.ReadDir(filepath.Join(dir, compiledDir))
+	list, _ := os.ReadDir(filepath.Join(dir, codecache.CompiledDir))
 	for _, e := range list {
-		if err := os.Chmod(filepath.Join(dir, compiledDir, e.Name()), 0o700); err != nil {
+		if err := os.Chmod(filepath.Join(dir, codecache.CompiledDir, e.Name()), 0o700); err != nil {
 			t.Fatal(err)
 		}
 	}

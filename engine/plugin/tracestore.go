@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync"
 
+	"gyrum.ai/engine/plugin/internal/codecache"
 	"gyrum.ai/internal/system/own"
 )
 
@@ -18,7 +19,7 @@ import (
 // cache, the files may be deleted at any time. They need the same protection: a user who could write to them could make
 // a drifted resource appear in sync.
 type traceStore struct {
-	cache   *cache
+	cache   *codecache.Cache
 	writing background
 	mu      sync.Mutex // one writer at a time
 }
@@ -60,7 +61,7 @@ func (s *traceStore) module(box *sandbox) string {
 }
 
 func (s *traceStore) file(box *sandbox, key traceKey) string {
-	dir := s.cache.folder(tracesDir, box.manifest.Type)
+	dir := s.cache.Folder(tracesDir, box.manifest.Type)
 	if dir == "" {
 		return ""
 	}
@@ -69,7 +70,7 @@ func (s *traceStore) file(box *sandbox, key traceKey) string {
 
 // any reports whether there are traces of a module. If there are, the module is probably not needed.
 func (s *traceStore) any(box *sandbox) bool {
-	dir := s.cache.folder(tracesDir, box.manifest.Type)
+	dir := s.cache.Folder(tracesDir, box.manifest.Type)
 	if dir == "" {
 		return false
 	}
@@ -109,7 +110,7 @@ func (s *traceStore) keep(box *sandbox, key traceKey, fresh *trace, known []*tra
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		if err := own.WriteFile(path, content); err != nil {
-			s.cache.log(fmt.Sprintf("cannot keep a trace: %v", err))
+			s.cache.Log(fmt.Sprintf("cannot keep a trace: %v", err))
 			return
 		}
 		// A check of a few resources must not evict the traces of the whole host, so one new file displaces at most two.

@@ -15,6 +15,7 @@ import (
 	"gopkg.in/yaml.v3"
 
 	"gyrum.ai/app/discover"
+	"gyrum.ai/app/discover/role"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/catalog/lint"
 	"gyrum.ai/internal/drift"
@@ -245,8 +246,8 @@ func (u *unifier) verify(host string) error {
 	for _, required := range u.role.Requires {
 		err = errors.Join(err, discover.Write(root, &discover.Role{Name: required}))
 	}
-	render := func(host, role string, values Shared) []drift.Resource {
-		err = errors.Join(err, root.RemoveAll("hosts"), discover.AddRoles(root, host, append(slices.Clone(u.role.Requires), role)), values.write(root, host))
+	render := func(host, name string, values Shared) []drift.Resource {
+		err = errors.Join(err, root.RemoveAll("hosts"), role.AddRoles(root, host, append(slices.Clone(u.role.Requires), name)), values.write(root, host))
 		c, failure := catalog.Open(dir)
 		if err = errors.Join(err, failure); err != nil {
 			return nil
@@ -313,7 +314,7 @@ func (m *Result) StoreSecrets() (err error) {
 func (m *Result) WriteShared(root *os.Root, host string) (changed, secrets []string, err error) {
 	changed, secrets = []string{}, []string{}
 	for _, s := range m.Shared {
-		if err := discover.AddRoles(root, host, []string{s.Name}); err != nil {
+		if err := role.AddRoles(root, host, []string{s.Name}); err != nil {
 			return nil, nil, err
 		}
 		if err := s.write(root, host); err != nil {

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"gyrum.ai/app/discover"
+	"gyrum.ai/app/discover/role"
 	"gyrum.ai/engine/catalog"
 )
 
@@ -41,7 +42,7 @@ func TestHostsShareARoleOnlyIfEachGetsItsOwnContent(t *testing.T) {
 			}
 			if _, _, err = m.WriteShared(root, host); err == nil && m.Shared == nil {
 				if err = discover.Write(root, r); err == nil {
-					err = discover.AddRoles(root, host, []string{r.Name})
+					err = role.AddRoles(root, host, []string{r.Name})
 				}
 			}
 			if err != nil {

@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"gyrum.ai/app/discover"
+	"gyrum.ai/app/discover/role"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/catalog/lint"
@@ -119,7 +120,7 @@ func addRoles(dir, host string, roles []string, files map[string][]byte) error {
 			return err
 		}
 	}
-	return discover.AddRoles(root, host, roles)
+	return role.AddRoles(root, host, roles)
 }
 
 // AdoptInCopy calls adopt with a copy of the request's catalog. It sets the reply's Written to the

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"gyrum.ai/engine/host"
-	"gyrum.ai/engine/host/systemd"
 	"gyrum.ai/internal/record/fault"
 	"gyrum.ai/internal/system/files"
+	"gyrum.ai/internal/system/sdbus"
 )
 
 // Units is a service manager for the unit files of an FS. It implements systemd.Manager and systemd.Control, so that
@@ -179,26 +179,26 @@ func (u *Units) load(name string) (*unitFile, error) {
 
 // Properties returns the properties of a unit.
 // Activity returns the same as Properties.
-func (u *Units) Activity(ctx context.Context, name string) (systemd.Properties, error) {
+func (u *Units) Activity(ctx context.Context, name string) (sdbus.Properties, error) {
 	return u.Properties(ctx, name)
 }
 
-func (u *Units) Properties(_ context.Context, name string) (systemd.Properties, error) {
+func (u *Units) Properties(_ context.Context, name string) (sdbus.Properties, error) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if err := u.Power.On(); err != nil {
-		return systemd.Properties{}, err
+		return sdbus.Properties{}, err
 	}
 	f, err := u.load(name)
 	if err != nil {
-		return systemd.Properties{}, err
+		return sdbus.Properties{}, err
 	}
-	p := systemd.Properties{ID: name, LoadState: "not-found", ActiveState: "inactive", SubState: "dead", CanStart: true, CanStop: true}
+	p := sdbus.Properties{ID: name, LoadState: "not-found", ActiveState: "inactive", SubState: "dead", CanStart: true, CanStop: true}
 	if f != nil {
 		p.LoadState, p.Fragment, p.DropIns = "loaded", f.fragment, f.dropIns
 		p.Type = "simple"
 		for _, e := range f.environment {
-			p.EnvironmentFiles = append(p.EnvironmentFiles, systemd.EnvironmentFile{Pattern: e})
+			p.EnvironmentFiles = append(p.EnvironmentFiles, sdbus.EnvironmentFile{Pattern: e})
 		}
 		changed, err := u.changed(name, f)
 		if err != nil {
@@ -246,10 +246,10 @@ func (u *Units) FileState(_ context.Context, name string) (string, error) {
 }
 
 // Loads returns when all unit files were read.
-func (u *Units) Loads(context.Context) (systemd.Loads, error) {
+func (u *Units) Loads(context.Context) (sdbus.Loads, error) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	return systemd.Loads{Boot: u.boot, Last: u.last}, u.Power.On()
+	return sdbus.Loads{Boot: u.boot, Last: u.last}, u.Power.On()
 }
 
 // Failed lists failed units.

@@ -33,6 +33,7 @@ import (
 	"gyrum.ai/internal/system/files"
 	"gyrum.ai/internal/system/fsys"
 	"gyrum.ai/internal/system/initroot"
+	"gyrum.ai/internal/system/sdbus"
 	"gyrum.ai/internal/system/secret"
 	"gyrum.ai/internal/util/tool"
 )
@@ -162,7 +163,7 @@ func (h *Host) Writing() host.WriteConfig {
 	fs := fsys.System("/")
 	save := systemd.SaveRecords(files.NewWriteTree(fs, h.self), h.options.StateDir, uint32(os.Getegid()))
 	return host.WriteConfig{
-		FS: fs, Kernel: kernelWriter{}, Packages: h.packages, Units: systemd.NewWriter(h.units, h.bus, save, systemd.Sleep),
+		FS: fs, Kernel: kernelWriter{}, Packages: h.packages, Units: systemd.NewWriter(h.units, h.bus, save, sdbus.Sleep),
 		Commands: commands{}, Accounts: account.Tools{Lookup: h.accounts}, CommandEnv: process.CommandEnv,
 		Validation: host.Validation{Preview: preview.Run, InPlace: preview.InPlace, Env: process.CommandEnv(nil)},
 		Offline:    func() bool { return initroot.Check() != nil }, UnitLog: unitlog.Since,

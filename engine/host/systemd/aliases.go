@@ -9,8 +9,6 @@ import (
 	"path"
 	"slices"
 	"strings"
-
-	"github.com/godbus/dbus/v5"
 )
 
 // systemd keeps an inactive unit for every name that another unit mentions and that has no file. If such a name becomes an alias, the
@@ -28,9 +26,7 @@ const (
 
 // unreadAliases returns the aliases in aliasDir that the manager still takes for units without a file.
 func (b *Bus) unreadAliases(ctx context.Context) ([]string, error) {
-	missing, err := queryBus(ctx, b, func(ctx context.Context, conn *dbus.Conn) ([]string, error) {
-		return queryInState(ctx, conn, "not-found", "*")
-	})
+	missing, err := b.InState(ctx, "not-found", "*")
 	return slices.DeleteFunc(missing, func(name string) bool { return !isAlias(name) }), err
 }
 

@@ -1,5 +1,6 @@
-// Package systemd observes and changes units over D-Bus. It also finds out whether a running unit was started from
-// its inputs as they are now, by records of earlier runs and by times.
+// Package systemd observes and changes units through package sdbus. It also finds out whether a
+// running unit was started from its inputs as they are now,
+// by records of earlier runs and by times.
 //
 //	bus := &systemd.Bus{}
 //	defer bus.Close()

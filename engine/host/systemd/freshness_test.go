@@ -3,6 +3,8 @@ package systemd
 import (
 	"strings"
 	"testing"
+
+	"gyrum.ai/internal/system/sdbus"
 )
 
 // Times of the table: the host booted at 100, all unit files were last read at 300, the process started at 400.
@@ -151,12 +153,12 @@ func TestUnitNames(t *testing.T) {
 		"": false, "ssh": false, ".service": false, "a b.service": false, "a/b.service": false, "*.service": false, "a.conf": false,
 		"@a.service": false, "a\n.service": false, strings.Repeat("a", 250) + ".service": false,
 	} {
-		if (checkName(name) == nil) != ok {
-			t.Errorf("%q: %v", name, checkName(name))
+		if (sdbus.CheckName(name) == nil) != ok {
+			t.Errorf("%q: %v", name, sdbus.CheckName(name))
 		}
 	}
 	for name, want := range map[string]bool{"t@.service": true, "t@a.service": false, "t.service": false, "a@b@.service": false} {
-		if isTemplate(name) != want {
+		if sdbus.IsTemplate(name) != want {
 			t.Errorf("%q is a template: %v", name, !want)
 		}
 	}

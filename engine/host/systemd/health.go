@@ -10,6 +10,7 @@ import (
 	"gyrum.ai/engine/host"
 	"gyrum.ai/internal/record/fault"
 	"gyrum.ai/internal/record/verdict"
+	"gyrum.ai/internal/system/sdbus"
 )
 
 const (
@@ -19,7 +20,7 @@ const (
 )
 
 // portOwners returns the units that may own the port of a probe, or nil if that cannot be verified.
-func portOwners(p Properties, h host.UnitHealth) []string {
+func portOwners(p sdbus.Properties, h host.UnitHealth) []string {
 	if p.StoredFiles > 0 {
 		return nil // the socket can be from the control group of an earlier invocation
 	}
@@ -31,13 +32,13 @@ func portOwners(p Properties, h host.UnitHealth) []string {
 }
 
 // graceLeft returns how much longer an active unit may take to become healthy.
-func graceLeft(p Properties, h host.UnitHealth) time.Duration {
+func graceLeft(p sdbus.Properties, h host.UnitHealth) time.Duration {
 	return min(h.Timeout, h.Timeout-time.Since(time.Unix(0, p.ActiveEnter)))
 }
 
 // probeFor repeats a probe until it passes or the time is over.
-func (u *Units) probeFor(ctx context.Context, p Properties, h host.UnitHealth, patience time.Duration) error {
-	for end := time.Now().Add(patience); ; Sleep(ctx, probeInterval) {
+func (u *Units) probeFor(ctx context.Context, p sdbus.Properties, h host.UnitHealth, patience time.Duration) error {
+	for end := time.Now().Add(patience); ; sdbus.Sleep(ctx, probeInterval) {
 		if err := u.Probe(ctx, h, portOwners(p, h)); err == nil || ctx.Err() != nil || !time.Now().Before(end) {
 			return err
 		}
@@ -45,7 +46,7 @@ func (u *Units) probeFor(ctx context.Context, p Properties, h host.UnitHealth, p
 }
 
 // failsProbe returns why the present run of an active unit fails its probe, or "".
-func (u *Units) failsProbe(ctx context.Context, p Properties, h *host.UnitHealth, freshness string) string {
+func (u *Units) failsProbe(ctx context.Context, p sdbus.Properties, h *host.UnitHealth, freshness string) string {
 	if h == nil || u.Probe == nil || !p.Running() || p.ActiveState == "activating" {
 		return ""
 	}
@@ -60,29 +61,29 @@ func (u *Units) failsProbe(ctx context.Context, p Properties, h *host.UnitHealth
 }
 
 // exitsAfterProbe returns why a unit that has just passed its probe is not healthy after all, or "".
-func (u *Units) exitsAfterProbe(ctx context.Context, p Properties, h host.UnitHealth) string {
+func (u *Units) exitsAfterProbe(ctx context.Context, p sdbus.Properties, h host.UnitHealth) string {
 	answer := verdict.Stays(verdict.Service{Phase: verdict.Running, Restarts: int(p.Restarts)}, verdict.AfterProbeOfCheck)
 	if answer.Outlook == verdict.StaysUp {
 		return ""
 	}
-	Sleep(ctx, max(probeInterval, min(answer.Wait, graceLeft(p, h))))
+	sdbus.Sleep(ctx, max(probeInterval, min(answer.Wait, graceLeft(p, h))))
 	now, err := u.manager.Activity(ctx, p.ID)
 	if err != nil {
 		return err.Error()
 	}
-	observed := verdict.Service{Phase: now.probedPhase(), Restarts: int(now.Restarts), Replaced: now.Restarts > p.Restarts}
+	observed := verdict.Service{Phase: probedPhaseOf(now), Restarts: int(now.Restarts), Replaced: now.Restarts > p.Restarts}
 	if verdict.Stays(observed, verdict.AfterProbeOfCheck).Fails() {
 		return "it exited right after answering"
 	}
 	return ""
 }
 
-// probedPhase returns the phase of a unit that has a probe. Such a unit runs as soon as it starts, since the probe shows when it is ready.
-func (p Properties) probedPhase() verdict.Phase {
+// probedPhaseOf returns the phase of a unit that has a probe. Such a unit runs as soon as it starts, since the probe shows when it is ready.
+func probedPhaseOf(p sdbus.Properties) verdict.Phase {
 	if p.Running() {
 		return verdict.Running
 	}
-	return p.phase()
+	return phaseOf(p)
 }
 
 // spareStarting turns the restart of an unhealthy unit into a wait if the unit is only slow: a package or the boot has just started it.
@@ -118,7 +119,7 @@ func (w *Writer) awaitHealth(ctx context.Context, j *job) error {
 	}
 
 	var since time.Time // of the first in a row of passed probes
-	for known := j.known; ; Sleep(ctx, probeInterval) {
+	for known := j.known; ; sdbus.Sleep(ctx, probeInterval) {
 		failure := w.units.Probe(ctx, *j.health, portOwners(known, *j.health))
 		p, err := w.units.settledProperties(ctx, j.Name)
 		if ctx.Err() != nil {
@@ -156,9 +157,9 @@ func (w *Writer) awaitHealth(ctx context.Context, j *job) error {
 }
 
 // observeProbed returns what has become of the known run of a unit, which has passed its probe since a time and must do so by another.
-func (w *Writer) observeProbed(ctx context.Context, j *job, known, p Properties, since, end time.Time) verdict.Service {
-	observed := verdict.Service{Phase: p.probedPhase(), Replaced: p.Restarts > known.Restarts, Changed: w.began}
-	isRestartedByOthers := !p.waitsToRestart() && (p.Job == "restart" || p.Job == "start")
+func (w *Writer) observeProbed(ctx context.Context, j *job, known, p sdbus.Properties, since, end time.Time) verdict.Service {
+	observed := verdict.Service{Phase: probedPhaseOf(p), Replaced: p.Restarts > known.Restarts, Changed: w.began}
+	isRestartedByOthers := !p.WaitsToRestart() && (p.Job == "restart" || p.Job == "start")
 	if isRestartedByOthers {
 		observed.Phase = verdict.Running
 	}
@@ -173,7 +174,7 @@ func (w *Writer) observeProbed(ctx context.Context, j *job, known, p Properties,
 }
 
 // healthError explains the answer with which the wait for a probe has ended. It is nil if the unit stays up.
-func (j *job) healthError(answer verdict.Answer, observed verdict.Service, p Properties, failure error) error {
+func (j *job) healthError(answer verdict.Answer, observed verdict.Service, p sdbus.Properties, failure error) error {
 	switch {
 	case !answer.Fails():
 		return nil

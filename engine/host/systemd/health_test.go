@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"gyrum.ai/engine/host"
+	"gyrum.ai/internal/system/sdbus"
 )
 
 // A unit that has just started gets time to pass its probe, unless it needs a restart or reload anyway.
@@ -21,7 +22,7 @@ func TestOnlyAUnitWithItsCurrentFilesIsAwaited(t *testing.T) {
 				}
 				return nil
 			}})
-			p := Properties{ActiveState: "active", ActiveEnter: started.UnixNano()}
+			p := sdbus.Properties{ActiveState: "active", ActiveEnter: started.UnixNano()}
 			if got := u.unhealthy(t.Context(), p, &host.UnitHealth{Timeout: 30 * time.Second}, freshness); got != want {
 				t.Errorf("%s: got %q, want %q", freshness, got, want)
 			}

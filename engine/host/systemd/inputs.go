@@ -11,6 +11,7 @@ import (
 	"gyrum.ai/internal/backend/mount"
 	"gyrum.ai/internal/format/unitfile"
 	"gyrum.ai/internal/system/pkgdb"
+	"gyrum.ai/internal/system/sdbus"
 )
 
 // absent is the digest of an input that does not exist.
@@ -18,7 +19,7 @@ const absent = "absent"
 
 // inputs returns everything that the unit is started from: its fragment, drop-ins and environment files, and what
 // restart_on and reload_on name.
-func (u *Units) inputs(ctx context.Context, p Properties, q host.UnitQuery) ([]Input, error) {
+func (u *Units) inputs(ctx context.Context, p sdbus.Properties, q host.UnitQuery) ([]Input, error) {
 	var inputs []Input
 	var failed error
 	seen := map[string]bool{}
@@ -77,7 +78,7 @@ func (u *Units) inputs(ctx context.Context, p Properties, q host.UnitQuery) ([]I
 }
 
 // unitFile returns an input that is a fragment or a drop-in.
-func (u *Units) unitFile(p Properties, q host.UnitQuery, f string) (Input, error) {
+func (u *Units) unitFile(p sdbus.Properties, q host.UnitQuery, f string) (Input, error) {
 	in, err := u.file(q, f, f)
 	in.UnitFile, in.Generated = true, unitfile.Generated(f)
 	if err == nil && in.Generated && p.Source != "" {
@@ -109,7 +110,7 @@ func (u *Units) file(q host.UnitQuery, name, path string) (Input, error) {
 }
 
 // resource returns an input that restart_on or reload_on names.
-func (u *Units) resource(ctx context.Context, p Properties, q host.UnitQuery, r host.UnitInput) (Input, error) {
+func (u *Units) resource(ctx context.Context, p sdbus.Properties, q host.UnitQuery, r host.UnitInput) (Input, error) {
 	switch {
 	case r.Path != "" && mount.UnitOfInput(r.ID) != "":
 		return u.mountPointInput(ctx, p, q, r)
@@ -156,13 +157,13 @@ func (u *Units) mountInput(ctx context.Context, r host.UnitInput) (Input, error)
 }
 
 // inputOfMount is mountInput for the properties of the mount's unit.
-func inputOfMount(m Properties, r host.UnitInput) Input {
+func inputOfMount(m sdbus.Properties, r host.UnitInput) Input {
 	changed := max(r.Change.At, mountedAt(m), 1)
 	return Input{Name: r.ID, Digest: "mount " + strconv.FormatInt(mountedAt(m), 10), MTime: changed, CTime: changed, Change: r.Change}
 }
 
 // mountedAt returns when the file system of a mount unit was last mounted, and zero for an automount.
-func mountedAt(m Properties) int64 {
+func mountedAt(m sdbus.Properties) int64 {
 	if len(m.TriggeredBy) > 0 {
 		return 0
 	}
@@ -172,7 +173,7 @@ func mountedAt(m Properties) int64 {
 // mountPointInput returns an input that is a mount which a pattern for files covers. If the unit has missed the mount, that is the input
 // of a listed mount. Otherwise it is the directory at the mount's path, which the records of all versions have. Its ctime is that of the
 // last change by an apply, because each new file in the directory changes the directory's own.
-func (u *Units) mountPointInput(ctx context.Context, p Properties, q host.UnitQuery, r host.UnitInput) (Input, error) {
+func (u *Units) mountPointInput(ctx context.Context, p sdbus.Properties, q host.UnitQuery, r host.UnitInput) (Input, error) {
 	m, err := u.manager.Properties(ctx, mount.UnitOfInput(r.ID))
 	if err != nil {
 		return Input{}, err
@@ -191,8 +192,8 @@ func (u *Units) mountPointInput(ctx context.Context, p Properties, q host.UnitQu
 
 // missedMount reports whether a file system was mounted after a running unit had started. It does not count if the same would happen at
 // each start: the unit is ordered before the mount, or may have mounted it itself.
-func (u *Units) missedMount(ctx context.Context, p, m Properties) (bool, error) {
-	start := max(p.InactiveExit, p.firstMainStart())
+func (u *Units) missedMount(ctx context.Context, p, m sdbus.Properties) (bool, error) {
+	start := max(p.InactiveExit, p.FirstMainStart())
 	if len(m.WantedBy) == 0 { // systemd does not mount it
 		start = max(start, p.ActiveEnter)
 	}
@@ -205,14 +206,14 @@ func (u *Units) missedMount(ctx context.Context, p, m Properties) (bool, error) 
 }
 
 // precedes reports whether a unit is ordered before another one, directly or through others.
-func (u *Units) precedes(ctx context.Context, p Properties, other string) (bool, error) {
-	later := slices.Clone(p.before)
+func (u *Units) precedes(ctx context.Context, p sdbus.Properties, other string) (bool, error) {
+	later := slices.Clone(p.Before)
 	for i := 0; i < len(later) && !slices.Contains(later, other); i++ {
 		next, err := u.manager.Properties(ctx, later[i])
 		if err != nil {
 			return false, err
 		}
-		for _, name := range next.before {
+		for _, name := range next.Before {
 			if !slices.Contains(later, name) {
 				later = append(later, name)
 			}

@@ -11,6 +11,7 @@ import (
 	"gyrum.ai/engine/host"
 	"gyrum.ai/internal/record/fault"
 	"gyrum.ai/internal/record/verdict"
+	"gyrum.ai/internal/system/sdbus"
 	"gyrum.ai/internal/util/tool"
 )
 
@@ -21,7 +22,7 @@ const longestJob = 30 * time.Minute
 // job is a unit to start or stop, on its way to a result.
 type job struct {
 	host.UnitJob
-	before Properties // of the unit before its job
+	before sdbus.Properties // of the unit before its job
 	// judgesOutage is set if an outage of the unit would be undone.
 	judgesOutage bool
 	// isSuccessor is set if the unit takes the place of one that was running.
@@ -33,7 +34,7 @@ type job struct {
 	// wait returns when the job has ended or bound is over; late is set then.
 	wait func() (result string, late bool, err error)
 	// first describes a started unit when its job has ended, and known the process that is watched, when all jobs have ended.
-	first, known Properties
+	first, known sdbus.Properties
 	// was is what a unit that is started or reloaded had to read before its job.
 	was   unitFreshness
 	ended bool
@@ -127,7 +128,7 @@ func (w *Writer) forgetFailure(ctx context.Context, j *job) {
 		return
 	}
 	p := j.before
-	hasFailed := p.ActiveState == "failed" || p.isDueForRestart() || p.Restarts > 0
+	hasFailed := p.ActiveState == "failed" || isDueForRestart(p) || p.Restarts > 0
 	if j.Query.Inspect == nil || !hasFailed {
 		return // nobody knows what it runs from, or it has not failed
 	}
@@ -151,11 +152,11 @@ func (w *Writer) queue(ctx context.Context, j *job, jobs []*job) {
 	p := j.before
 	switch kind := j.Kind; {
 	case kind == host.StopUnit:
-		if isDown(p) && p.Job == "" {
+		if sdbus.IsDown(p) && p.Job == "" {
 			j.end(nil)
 			return
 		}
-	case p.isDueForRestart():
+	case isDueForRestart(p):
 		j.Kind = host.RestartUnit // a start job would wait until RestartSec= is over; a restart job begins at once
 	}
 	if (j.Kind == host.RestartUnit || j.Kind == host.ReloadUnit) && w.isIncluded(ctx, j) {
@@ -187,7 +188,7 @@ func (w *Writer) submit(ctx context.Context, j *job, jobs []*job) {
 // isIncluded reports whether an earlier job has restarted the unit since Run began, or is about to.
 func (w *Writer) isIncluded(ctx context.Context, j *job) bool {
 	now, err := w.units.manager.Properties(ctx, j.Name)
-	if now.isDueForRestart() {
+	if isDueForRestart(now) {
 		return false // it has exited by itself
 	}
 	restarts := now.Job != "" && !strings.HasPrefix(now.Job, "reload") // another unit can also pass on its reload
@@ -232,7 +233,7 @@ func (w *Writer) secondJob(ctx context.Context, j *job, result string) host.Unit
 	switch {
 	case j.Kind != host.StartUnit:
 		return ""
-	case result == "failed" && j.before.inTransition():
+	case result == "failed" && j.before.InTransition():
 		return host.RestartUnit
 	case result != "done" || !isSuspect || j.Query.Inspect == nil:
 		return ""
@@ -241,7 +242,7 @@ func (w *Writer) secondJob(ctx context.Context, j *job, result string) host.Unit
 	// Its main process may have begun only after the change.
 	p, _, now, err := w.units.inspect(ctx, j.Query)
 	mayReload := p.CanReload && !wasRestarted // a run of a loop may not live to reload
-	hasExited := !p.Running() && p.mayRestart
+	hasExited := !p.Running() && p.MayRestart
 	switch {
 	case err != nil || p.Invocation != j.before.Invocation:
 		return ""
@@ -254,7 +255,7 @@ func (w *Writer) secondJob(ctx context.Context, j *job, result string) host.Unit
 }
 
 // failure explains why a unit did not start or reload. p describes the unit after its job.
-func (w *Writer) failure(ctx context.Context, j *job, p Properties, result string) string {
+func (w *Writer) failure(ctx context.Context, j *job, p sdbus.Properties, result string) string {
 	services := w.runningServices(ctx, p)
 	for _, name := range p.Triggers {
 		if by, err := w.units.manager.Properties(ctx, name); err == nil && by.LoadState != "loaded" && result == "failed" {
@@ -280,7 +281,7 @@ func (w *Writer) failure(ctx context.Context, j *job, p Properties, result strin
 	return fmt.Sprintf("%s did not start: %s%s", j.Name, resultText(p, result), logHint(j.Name, p))
 }
 
-func exitedAtReload(name string, p Properties) string {
+func exitedAtReload(name string, p sdbus.Properties) string {
 	return fmt.Sprintf("%s exited%s when it was reloaded%s", name, exitText(p), logHint(name, p))
 }
 
@@ -295,7 +296,7 @@ func (w *Writer) awaitStop(ctx context.Context, j *job) {
 	switch {
 	case perr != nil:
 		j.end(perr)
-	case isDown(after):
+	case sdbus.IsDown(after):
 		j.end(nil)
 	case late:
 		j.end(fault.New(fault.Timeout, "%s has not stopped within %v and is still %s (%s)", j.Name, j.bound, after.ActiveState,
@@ -308,9 +309,7 @@ func (w *Writer) awaitStop(ctx context.Context, j *job) {
 	}
 }
 
-func isDown(p Properties) bool { return p.ActiveState == "inactive" || p.ActiveState == "failed" }
-
-func restartHint(p Properties) string {
+func restartHint(p sdbus.Properties) string {
 	if len(p.TriggeredBy) == 0 {
 		return "find out which unit pulls it in and stop that"
 	}
@@ -375,7 +374,7 @@ func awaitsOnlySuccessors(jobs []*job) bool {
 func (w *Writer) watchOne(ctx context.Context, j *job, spent time.Duration) {
 	j.nginx.look()
 	p, err := w.units.manager.Activity(ctx, j.Name)
-	isActive := p.ActiveState == "active" && !p.waitsToRestart() // it can exit between the two answers
+	isActive := p.ActiveState == "active" && !p.WaitsToRestart() // it can exit between the two answers
 	isSameRun := p.Invocation == j.known.Invocation && p.Restarts == j.known.Restarts
 	isAsKnown := spent > 0 && isActive && isSameRun
 	if err == nil && !isAsKnown {
@@ -386,7 +385,7 @@ func (w *Writer) watchOne(ctx context.Context, j *job, spent time.Duration) {
 		return
 	}
 	// Other groups of the apply, and the packages that they install, can restart the unit meanwhile. If it crashed, systemd counts that.
-	crashed := p.Restarts > j.first.Restarts || p.waitsToRestart()
+	crashed := p.Restarts > j.first.Restarts || p.WaitsToRestart()
 	switch {
 	case spent > 0 && !crashed && (p.Job == "restart" || p.Job == "start"):
 		j.from = spent // it is on its way
@@ -403,7 +402,7 @@ func (w *Writer) watchOne(ctx context.Context, j *job, spent time.Duration) {
 		}
 	}
 	answer := verdict.Stays(verdict.Service{
-		Phase:    p.phase(),
+		Phase:    phaseOf(p),
 		Age:      spent - j.from,
 		Overdue:  spent-j.from > j.bound,
 		Replaced: p.Invocation != j.first.Invocation || p.Restarts > j.first.Restarts,
@@ -433,8 +432,8 @@ func (w *Writer) watchOne(ctx context.Context, j *job, spent time.Duration) {
 //
 // Somebody else may have changed a file during the start. So a changed file does not count as read, unless it was the reason for this
 // restart of a service that may write it itself, such as its EnvironmentFile=: it has changed during two starts then.
-func (w *Writer) noteInputs(ctx context.Context, j *job, p Properties) {
-	if j.Query.Inspect == nil || j.Kind != host.RestartUnit && !p.readsEarlier() {
+func (w *Writer) noteInputs(ctx context.Context, j *job, p sdbus.Properties) {
+	if j.Query.Inspect == nil || j.Kind != host.RestartUnit && !p.ReadsEarlier() {
 		return
 	}
 	if p.Invocation == j.before.Invocation {
@@ -443,7 +442,7 @@ func (w *Writer) noteInputs(ctx context.Context, j *job, p Properties) {
 	if _, _, now, err := w.units.inspect(ctx, j.Query); err == nil {
 		w.units.noteRead(j.Name, p.Invocation, now.inputs, func(in Input) bool {
 			same := slices.ContainsFunc(j.was.inputs, func(was Input) bool { return was.Name == in.Name && in.has(was.Digest) })
-			again := p.readsEarlier() && j.was.State == Stale && slices.Contains(j.was.Inputs, in.Name)
+			again := p.ReadsEarlier() && j.was.State == Stale && slices.Contains(j.was.Inputs, in.Name)
 			return same && (!in.UnitFile || !p.NeedReload) || again && !in.UnitFile
 		})
 	}
@@ -472,14 +471,14 @@ func (j *job) occasion() verdict.Occasion {
 }
 
 // watchError explains the answer with which the watch over a unit has ended. It is nil if the unit stays up.
-func (j *job) watchError(answer verdict.Answer, p Properties, spent time.Duration) error {
+func (j *job) watchError(answer verdict.Answer, p sdbus.Properties, spent time.Duration) error {
 	switch {
 	case !answer.Fails():
 		return nil
 	case answer.Outlook == verdict.Loops:
 		return fault.New(fault.Failed, "%s was started, exited within %v and was restarted: %s%s", j.Name, j.occasion().Proof(),
 			resultText(p, "restart"), logHint(j.Name, p))
-	case p.phase() == verdict.Starting:
+	case phaseOf(p) == verdict.Starting:
 		return fault.New(fault.Timeout, "%s is still activating (%s) after %v", j.Name, p.SubState, spent)
 	case j.Kind == host.ReloadUnit:
 		return fault.New(fault.Failed, "%s", exitedAtReload(j.Name, p))

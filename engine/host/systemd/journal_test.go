@@ -10,13 +10,14 @@ import (
 
 	"gyrum.ai/engine/host"
 	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/system/sdbus"
 	"gyrum.ai/internal/util/tool/tooltest"
 )
 
 // withJournal returns a writer that asks journalctl, and a service whose main process is the test.
-func withJournal() (*Writer, Properties) {
+func withJournal() (*Writer, sdbus.Properties) {
 	units := NewUnits(nil, Config{Reloaded: LastReload, Evidence: ReloadEvidence})
-	return NewWriter(units, nil, nil, Sleep), Properties{ID: "a.service", MainPID: uint32(os.Getpid())}
+	return NewWriter(units, nil, nil, sdbus.Sleep), sdbus.Properties{ID: "a.service", MainPID: uint32(os.Getpid())}
 }
 
 func TestAReloadWhoseLogCannotBeReadFails(t *testing.T) {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"gyrum.ai/engine/host"
+	"gyrum.ai/internal/system/sdbus"
 	"gyrum.ai/internal/system/services"
 )
 
@@ -25,13 +26,13 @@ func (u *Units) ConfigurationLoaded(ctx context.Context, unit, worker string) (a
 	}
 	at = max(p.InactiveExit, p.MainStart, u.lastLoad(ctx, p), renewalOfWorkers(p, worker))
 	runs := p.MainPID != 0 || p.SubState == "running" // an init script may have no main process
-	return at, runs && !p.isJob(), nil
+	return at, runs && !isJob(p), nil
 }
 
 // lastLoad returns the latest time at which a running service is known to have loaded its files, or
 // zero. The journal has the reloads by systemd. A known service also reveals the others, by a file
 // that it writes.
-func (u *Units) lastLoad(ctx context.Context, p Properties) (at int64) {
+func (u *Units) lastLoad(ctx context.Context, p sdbus.Properties) (at int64) {
 	if u.hasJournal() {
 		at = u.lastAcceptedReload(ctx, p)
 	}
@@ -44,7 +45,7 @@ func (u *Units) lastLoad(ctx context.Context, p Properties) (at int64) {
 
 // renewalOfWorkers returns since when a service has only new workers, or zero. That suggests a
 // reload, but they may also have crashed. worker is as for ConfigurationLoaded.
-func renewalOfWorkers(p Properties, worker string) int64 {
+func renewalOfWorkers(p sdbus.Properties, worker string) int64 {
 	for _, known := range services.OfUnit(services.Disk("/"), p.ID) {
 		worker = cmp.Or(worker, known.Worker)
 	}
@@ -56,7 +57,7 @@ func renewalOfWorkers(p Properties, worker string) int64 {
 
 // plannedRenewal is renewalOfWorkers, except that an apply keeps the answer that its plan had. So a
 // crash of the workers cancels none of its reloads.
-func (u *Units) plannedRenewal(ctx context.Context, p Properties) int64 {
+func (u *Units) plannedRenewal(ctx context.Context, p sdbus.Properties) int64 {
 	if host.IsExecuting(ctx) {
 		u.mu.Lock()
 		defer u.mu.Unlock()
@@ -88,9 +89,9 @@ func stampTime(stamp string, mainPID uint32) int64 {
 }
 
 // isJob reports whether a service ends by itself, so that its next run reads its files again.
-func (p Properties) isJob() bool {
+func isJob(p sdbus.Properties) bool {
 	hasTimer := slices.ContainsFunc(p.TriggeredBy, func(unit string) bool { return strings.HasSuffix(unit, ".timer") })
-	return p.Type == "oneshot" || hasTimer && !p.mayRestart
+	return p.Type == "oneshot" || hasTimer && !p.MayRestart
 }
 
 // StartedAt returns when a unit last started, in nanoseconds since the epoch, or zero if it is not active. For a unit that only stands for
@@ -123,7 +124,7 @@ func (u *Units) StartedAt(ctx context.Context, unit string) (int64, error) {
 // oldestWorker returns when the oldest process with a name began in the units of a service, or zero if there is none. The main process
 // and workers that are shutting down do not count.
 func oldestWorker(service, name string, mainPID uint32) (began int64) {
-	booted, ok := bootTime()
+	booted, ok := sdbus.BootTime()
 	if !ok {
 		return 0
 	}
@@ -145,7 +146,7 @@ func oldestWorker(service, name string, mainPID uint32) (began int64) {
 
 // ProcessStart returns when the process with a directory in /proc began, by the present clock.
 func ProcessStart(dir string) (began time.Time, ok bool) {
-	booted, isKnown := bootTime()
+	booted, isKnown := sdbus.BootTime()
 	_, started, isRunning := processOrigin(dir)
 	return booted.Add(started), isKnown && isRunning
 }

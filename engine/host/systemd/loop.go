@@ -6,12 +6,13 @@ import (
 	"time"
 
 	"gyrum.ai/internal/record/verdict"
+	"gyrum.ai/internal/system/sdbus"
 )
 
 // watchForLoop watches a running service that may only be between two crashes, until its run has outlasted the failed one before it.
 // It reports whether it has watched, and whether the loop has gone on. Only the journal shows how the last run has ended.
-func (u *Units) watchForLoop(ctx context.Context, p Properties) (watched, loops bool) {
-	present := verdict.Service{Phase: p.phase(), Age: time.Since(time.Unix(0, p.ActiveEnter)), Restarts: int(p.Restarts), Declared: true}
+func (u *Units) watchForLoop(ctx context.Context, p sdbus.Properties) (watched, loops bool) {
+	present := verdict.Service{Phase: phaseOf(p), Age: time.Since(time.Unix(0, p.ActiveEnter)), Restarts: int(p.Restarts), Declared: true}
 	if !mayLoop(present) {
 		return false, false
 	}
@@ -26,8 +27,8 @@ func (u *Units) watchForLoop(ctx context.Context, p Properties) (watched, loops 
 	switch {
 	case err != nil || !hasExited(p, now): // the caller asks again, so it sees an error itself
 		return true, false
-	case now.waitsToRestart():
-		return true, verdict.Stays(now.afterExit(), verdict.AfterExit).Fails()
+	case now.WaitsToRestart():
+		return true, verdict.Stays(afterExit(now), verdict.AfterExit).Fails()
 	}
 	return true, isPartOfLoop(u.lastEnd(ctx, p.ID), now.Restarts)
 }
@@ -44,19 +45,19 @@ func (u *Units) lastEnd(ctx context.Context, unit string) verdict.Exit {
 
 // isBetweenFailures reports whether systemd is restarting a service whose last attempt has not
 // worked. A database that recovers from a crash after a long run is only starting.
-func (u *Units) isBetweenFailures(ctx context.Context, p Properties) bool {
-	isQueued := isDown(p) && p.Job == "start"
-	isOnItsWay := isQueued || p.inTransition() && p.Job != "stop"
-	if !isOnItsWay || p.Restarts == 0 || p.waitsToRestart() {
+func (u *Units) isBetweenFailures(ctx context.Context, p sdbus.Properties) bool {
+	isQueued := sdbus.IsDown(p) && p.Job == "start"
+	isOnItsWay := isQueued || p.InTransition() && p.Job != "stop"
+	if !isOnItsWay || p.Restarts == 0 || p.WaitsToRestart() {
 		return false
 	}
-	if p.lastExit().Lasted < verdict.ShortestWork {
+	if lastExitOf(p).Lasted < verdict.ShortestWork {
 		return true
 	}
 
 	// An attempt that fails before the service is active leaves the times of the last good run.
 	attempt, isKnown := u.history(ctx, p.ID).LastExit()
-	return isKnown && attempt.Start.UnixNano() > p.activeExit
+	return isKnown && attempt.Start.UnixNano() > p.ActiveExit
 }
 
 // mayLoop reports whether a running service was restarted so recently that its last exit matters.

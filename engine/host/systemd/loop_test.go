@@ -9,16 +9,17 @@ import (
 	"time"
 
 	"gyrum.ai/engine/host"
+	"gyrum.ai/internal/system/sdbus"
 	"gyrum.ai/internal/util/tool/tooltest"
 )
 
 // inPhase returns a service with Restart= in a phase, which is "ActiveState SubState [Job]".
-func inPhase(phase string, restarts uint32) Properties {
+func inPhase(phase string, restarts uint32) sdbus.Properties {
 	words := append(strings.Fields(phase), "")
-	return Properties{
+	return sdbus.Properties{
 		ID: "a.service", LoadState: "loaded", FileState: "enabled", Type: "notify", Invocation: "first",
 		ActiveState: words[0], SubState: words[1], Job: words[2],
-		Restarts: restarts, CanReload: true, mayRestart: true,
+		Restarts: restarts, CanReload: true, MayRestart: true,
 	}
 }
 
@@ -58,7 +59,7 @@ func TestAllPhasesOfALoopAreOneState(t *testing.T) {
 			p := inPhase(phase, c.restarts)
 			if c.hadWorked {
 				p.ActiveEnter = up.UnixNano()
-				p.activeExit = down.UnixNano()
+				p.ActiveExit = down.UnixNano()
 			}
 			want := p.ActiveState + " " + p.SubState
 			if c.isLoop {
@@ -87,7 +88,7 @@ func TestTheEndOfALoopIsAChange(t *testing.T) {
 type joining struct {
 	control
 	// joined changes the service as the end of that attempt does, and returns the job's result.
-	joined func(*Properties) string
+	joined func(*sdbus.Properties) string
 	did    []string
 }
 
@@ -118,12 +119,12 @@ func TestAStartEndsWithThePresentInputs(t *testing.T) {
 	began := time.Now().Add(-time.Minute)
 	before := began.Add(-time.Second)
 	during := began.Add(time.Second)
-	fails := func(*Properties) string { return "failed" }
-	exits := func(p *Properties) string {
+	fails := func(*sdbus.Properties) string { return "failed" }
+	exits := func(p *sdbus.Properties) string {
 		p.ActiveState = "inactive"
 		return "done"
 	}
-	readsLater := func(p *Properties) string {
+	readsLater := func(p *sdbus.Properties) string {
 		p.MainStart = time.Now().UnixNano()
 		p.ActiveEnter = p.MainStart
 		return "done"
@@ -134,7 +135,7 @@ func TestAStartEndsWithThePresentInputs(t *testing.T) {
 		restarts uint32
 		changed  time.Time
 		reloadOn bool
-		joined   func(*Properties) string
+		joined   func(*sdbus.Properties) string
 		want     string
 	}{
 		"a slow start with current files":   {starting, 0, before, false, nil, "start"},

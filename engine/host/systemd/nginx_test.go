@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"gyrum.ai/engine/host"
+	"gyrum.ai/internal/system/sdbus"
 )
 
 // showProcesses replaces the processes in a directory. The master is 1. Each word is a letter for
@@ -53,8 +54,8 @@ type reloading struct {
 	otherExits time.Duration
 }
 
-func (r *reloading) Properties(_ context.Context, name string) (Properties, error) {
-	p := Properties{ID: name, LoadState: "loaded", ActiveState: "active", SubState: "running", Type: "forking"}
+func (r *reloading) Properties(_ context.Context, name string) (sdbus.Properties, error) {
+	p := sdbus.Properties{ID: name, LoadState: "loaded", ActiveState: "active", SubState: "running", Type: "forking"}
 	if name == "nginx.service" {
 		p.MainPID = 1
 	} else if r.otherExits > 0 && r.slept >= r.otherExits {
@@ -64,13 +65,13 @@ func (r *reloading) Properties(_ context.Context, name string) (Properties, erro
 	return p, nil
 }
 
-func (r *reloading) Activity(ctx context.Context, name string) (Properties, error) {
+func (r *reloading) Activity(ctx context.Context, name string) (sdbus.Properties, error) {
 	return r.Properties(ctx, name)
 }
 
 // writer returns a writer that sees the first processes at once, and the next after each pause.
 func (r *reloading) writer(t *testing.T, c Config, processes ...string) *Writer {
-	if _, ok := bootTime(); !ok {
+	if _, ok := sdbus.BootTime(); !ok {
 		t.Skip("this system has no time of its boot")
 	}
 	usual := procDir

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"gyrum.ai/internal/record/verdict"
+	"gyrum.ai/internal/system/sdbus"
 )
 
 // restartPoll is the time between two looks at a service that is between two runs.
@@ -12,14 +13,14 @@ const restartPoll = 100 * time.Millisecond
 
 // AwaitRestart waits until systemd has restarted a service that has just exited, and reports whether it has waited. The pause between
 // two runs of a worker, or after a single failure, says nothing about the service. It does not wait for a service that is in a loop.
-func AwaitRestart(ctx context.Context, m Manager, p Properties) bool {
+func AwaitRestart(ctx context.Context, m Manager, p sdbus.Properties) bool {
 	// The caller asks again, so it sees any error of these queries itself.
-	wasEnding := p.isEndingRun()
+	wasEnding := isEndingRun(p)
 	p, err := afterEndOfRun(ctx, m, p)
-	if err != nil || !p.isBetweenRuns() {
+	if err != nil || !isBetweenRuns(p) {
 		return wasEnding
 	}
-	answer := verdict.Stays(p.afterExit(), verdict.AfterExit)
+	answer := verdict.Stays(afterExit(p), verdict.AfterExit)
 	if answer.Outlook != verdict.MustWait {
 		return wasEnding
 	}
@@ -29,7 +30,7 @@ func AwaitRestart(ctx context.Context, m Manager, p Properties) bool {
 		restarts++
 	}
 	for ctx.Err() == nil && time.Now().Before(deadline) {
-		Sleep(ctx, restartPoll)
+		sdbus.Sleep(ctx, restartPoll)
 		now, err := m.Activity(ctx, p.ID)
 		exitedAgain := now.SubState == "auto-restart" && now.Restarts >= restarts
 		if err != nil || exitedAgain || now.ActiveState == "failed" {
@@ -39,14 +40,14 @@ func AwaitRestart(ctx context.Context, m Manager, p Properties) bool {
 			break
 		}
 	}
-	nextRun := verdict.Service{Phase: verdict.Running, Last: p.lastExit()}
+	nextRun := verdict.Service{Phase: verdict.Running, Last: lastExitOf(p)}
 	awaitNextExit(ctx, m, p.ID, restarts, verdict.Stays(nextRun, verdict.AfterExit).Wait)
 	return true
 }
 
 // wasStopped reports whether a unit with this activity is inactive and has no job. A restart passes
 // through that state too, but its job remains while it waits for other units.
-func wasStopped(ctx context.Context, m Manager, name string, activity Properties) bool {
+func wasStopped(ctx context.Context, m Manager, name string, activity sdbus.Properties) bool {
 	if activity.ActiveState != "inactive" {
 		return false
 	}
@@ -58,13 +59,13 @@ func wasStopped(ctx context.Context, m Manager, name string, activity Properties
 
 // afterEndOfRun returns the properties of a service once systemd has cleaned up after a run that is ending. Only then does systemd
 // show whether it will restart the service. For any other unit, it returns p.
-func afterEndOfRun(ctx context.Context, m Manager, p Properties) (Properties, error) {
-	if !p.isEndingRun() {
+func afterEndOfRun(ctx context.Context, m Manager, p sdbus.Properties) (sdbus.Properties, error) {
+	if !isEndingRun(p) {
 		return p, nil
 	}
-	deadline := time.Now().Add(verdict.Stays(p.afterExit(), verdict.AfterExit).Wait)
+	deadline := time.Now().Add(verdict.Stays(afterExit(p), verdict.AfterExit).Wait)
 	for ctx.Err() == nil && time.Now().Before(deadline) {
-		Sleep(ctx, restartPoll)
+		sdbus.Sleep(ctx, restartPoll)
 		now, err := m.Activity(ctx, p.ID)
 		if err != nil || now.ActiveState != "deactivating" {
 			break
@@ -74,14 +75,14 @@ func afterEndOfRun(ctx context.Context, m Manager, p Properties) (Properties, er
 }
 
 // isEndingRun reports whether a service that systemd may restart is stopping, although nobody has asked it to.
-func (p Properties) isEndingRun() bool {
-	return p.ActiveState == "deactivating" && p.Job == "" && p.mayRestart
+func isEndingRun(p sdbus.Properties) bool {
+	return p.ActiveState == "deactivating" && p.Job == "" && p.MayRestart
 }
 
 // isDueForRestart reports whether a service has exited, and its pause has begun or is about to.
-func (p Properties) isDueForRestart() bool {
-	isEndingStart := p.ActiveState == "deactivating" && p.Job == "start" && p.mayRestart
-	return p.waitsToRestart() || p.isEndingRun() || isEndingStart
+func isDueForRestart(p sdbus.Properties) bool {
+	isEndingStart := p.ActiveState == "deactivating" && p.Job == "start" && p.MayRestart
+	return p.WaitsToRestart() || isEndingRun(p) || isEndingStart
 }
 
 // awaitNextExit returns when a service is not active or has more restarts, or when the time is over. A service that fails regularly must
@@ -94,28 +95,28 @@ func awaitNextExit(ctx context.Context, m Manager, name string, restarts uint32,
 		if err != nil || hasEnded {
 			return
 		}
-		Sleep(ctx, restartPoll)
+		sdbus.Sleep(ctx, restartPoll)
 	}
 }
 
 // isBetweenRuns reports whether a service has exited, and systemd is about to restart it or is doing so.
-func (p Properties) isBetweenRuns() bool {
+func isBetweenRuns(p sdbus.Properties) bool {
 	isStartingAgain := p.ActiveState == "activating" && p.Restarts > 0
-	return p.waitsToRestart() || isStartingAgain
+	return p.WaitsToRestart() || isStartingAgain
 }
 
-func (p Properties) phase() verdict.Phase { return verdict.PhaseOf(p.ActiveState, p.SubState) }
+func phaseOf(p sdbus.Properties) verdict.Phase { return verdict.PhaseOf(p.ActiveState, p.SubState) }
 
 // afterExit returns the observation of a service that has exited.
-func (p Properties) afterExit() verdict.Service {
-	return verdict.Service{Phase: p.phase(), Restarts: int(p.Restarts), Last: p.lastExit(), RestartDelay: p.restartDelay}
+func afterExit(p sdbus.Properties) verdict.Service {
+	return verdict.Service{Phase: phaseOf(p), Restarts: int(p.Restarts), Last: lastExitOf(p), RestartDelay: p.RestartDelay}
 }
 
-// lastExit returns how the last run of a unit that is not active has ended.
-func (p Properties) lastExit() verdict.Exit {
+// lastExitOf returns how the last run of a unit that is not active has ended.
+func lastExitOf(p sdbus.Properties) verdict.Exit {
 	return verdict.Exit{
-		Lasted:  time.Duration(p.activeExit - p.ActiveEnter),
-		Ago:     time.Since(time.Unix(0, p.activeExit)),
+		Lasted:  time.Duration(p.ActiveExit - p.ActiveEnter),
+		Ago:     time.Since(time.Unix(0, p.ActiveExit)),
 		Failure: verdict.FailureOf(p.Result),
 	}
 }

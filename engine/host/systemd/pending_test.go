@@ -5,16 +5,18 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"gyrum.ai/internal/system/sdbus"
 )
 
 // changing is a manager whose service has the properties first until a moment, and then later.
 type changing struct {
 	Manager
-	first, later Properties
+	first, later sdbus.Properties
 	at           time.Time
 }
 
-func (c *changing) Properties(context.Context, string) (Properties, error) {
+func (c *changing) Properties(context.Context, string) (sdbus.Properties, error) {
 	if time.Now().Before(c.at) {
 		return c.first, nil
 	}
@@ -22,19 +24,19 @@ func (c *changing) Properties(context.Context, string) (Properties, error) {
 }
 
 // Activity leaves out the job, as the bus does.
-func (c *changing) Activity(ctx context.Context, name string) (Properties, error) {
+func (c *changing) Activity(ctx context.Context, name string) (sdbus.Properties, error) {
 	p, err := c.Properties(ctx, name)
-	return Properties{ActiveState: p.ActiveState, SubState: p.SubState, Restarts: p.Restarts}, err
+	return sdbus.Properties{ActiveState: p.ActiveState, SubState: p.SubState, Restarts: p.Restarts}, err
 }
 
 func TestAwaitRestartEndsWhenNoRestartWillCome(t *testing.T) {
 	const pause = 3 * time.Second
-	stopped := Properties{ActiveState: "inactive", SubState: "dead"}
-	queued := Properties{ActiveState: "inactive", SubState: "dead", Job: "start"}
-	failed := Properties{ActiveState: "failed", SubState: "failed"}
+	stopped := sdbus.Properties{ActiveState: "inactive", SubState: "dead"}
+	queued := sdbus.Properties{ActiveState: "inactive", SubState: "dead", Job: "start"}
+	failed := sdbus.Properties{ActiveState: "failed", SubState: "failed"}
 
 	for name, c := range map[string]struct {
-		first, later Properties
+		first, later sdbus.Properties
 		want         time.Duration
 	}{
 		"it is stopped between two runs":     {first: stopped, later: stopped, want: restartPoll},
@@ -44,10 +46,10 @@ func TestAwaitRestartEndsWhenNoRestartWillCome(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				began := time.Now()
-				worker := Properties{
+				worker := sdbus.Properties{
 					ID: "a.service", ActiveState: "activating", SubState: "auto-restart", Result: "success",
-					ActiveEnter: began.Add(-5 * time.Second).UnixNano(), activeExit: began.UnixNano(),
-					restartDelay: time.Second,
+					ActiveEnter: began.Add(-5 * time.Second).UnixNano(), ActiveExit: began.UnixNano(),
+					RestartDelay: time.Second,
 				}
 				m := &changing{first: c.first, later: c.later, at: began.Add(pause)}
 

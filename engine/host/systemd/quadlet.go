@@ -10,6 +10,7 @@ import (
 	"gyrum.ai/engine/host"
 	"gyrum.ai/internal/format/unitfile"
 	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/system/sdbus"
 )
 
 // quadletState returns the enable state of a quadlet's service. The manager only calls it generated; the generator creates the links that
@@ -44,7 +45,7 @@ func (u *Units) awaitsGenerator(ctx context.Context, q host.UnitQuery) bool {
 }
 
 // switchQuadlet fails unless the quadlet itself gives its service the state that verb, enable or disable, asks for.
-func (u *Units) switchQuadlet(p Properties, verb string) error {
+func (u *Units) switchQuadlet(p sdbus.Properties, verb string) error {
 	state, err := u.quadletState(p.ID)
 	switch {
 	case err != nil || state == verb+"d":
@@ -65,7 +66,7 @@ func (u *Units) generated(file string) []byte {
 }
 
 // imagesOf returns the services of the image quadlets that a unit's quadlet names.
-func (u *Units) imagesOf(p Properties) []unitfile.QuadletService {
+func (u *Units) imagesOf(p sdbus.Properties) []unitfile.QuadletService {
 	if !unitfile.RunsContainers(p.Source) {
 		return nil
 	}
@@ -75,12 +76,12 @@ func (u *Units) imagesOf(p Properties) []unitfile.QuadletService {
 
 // imageInput returns the input that stands for an image quadlet together with its drop-ins.
 func (u *Units) imageInput(q host.UnitQuery, image unitfile.QuadletService) (Input, error) {
-	return u.unitFile(Properties{Source: image.Source}, q, path.Join(unitfile.GeneratedDir, image.Name))
+	return u.unitFile(sdbus.Properties{Source: image.Source}, q, path.Join(unitfile.GeneratedDir, image.Name))
 }
 
 // quadletFiles returns the quadlets of a unit's images, and the declared drop-ins of those and of
 // its own.
-func (u *Units) quadletFiles(p Properties, q host.UnitQuery) (files []string) {
+func (u *Units) quadletFiles(p sdbus.Properties, q host.UnitQuery) (files []string) {
 	if !unitfile.Quadlet(p.Source) || q.Declared == nil {
 		return nil
 	}

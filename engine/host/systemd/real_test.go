@@ -20,6 +20,7 @@ import (
 
 	"gyrum.ai/engine/host"
 	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/system/sdbus"
 )
 
 type memory struct{ raw []byte }
@@ -63,7 +64,7 @@ func newRig(t *testing.T) *rig {
 	t.Cleanup(bus.Close)
 	mem := &memory{}
 	u := NewUnits(bus, Config{Packages: noPackages{}, Records: mem.Load, Glob: filepath.Glob})
-	return &rig{t, u, NewWriter(u, bus, mem.Save, Sleep), mem}
+	return &rig{t, u, NewWriter(u, bus, mem.Save, sdbus.Sleep), mem}
 }
 
 func (r *rig) state(name string) host.UnitState {

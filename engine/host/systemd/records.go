@@ -14,6 +14,7 @@ import (
 	"gyrum.ai/internal/record/fault"
 	"gyrum.ai/internal/record/state"
 	"gyrum.ai/internal/system/files"
+	"gyrum.ai/internal/system/sdbus"
 )
 
 // stored is the format of the file.
@@ -181,7 +182,7 @@ func withoutDigests(r Record, names []string) *Record {
 // isOutdated reports whether a record is of an earlier process and of other inputs than the current ones. Such a
 // record is dangerous: if the inputs got their old content back, it would match again, and a process that was started
 // in between would wrongly count as fresh.
-func isOutdated(r Record, p Properties, inputs []Input) bool {
+func isOutdated(r Record, p sdbus.Properties, inputs []Input) bool {
 	if p.Running() && p.Invocation == r.Invocation {
 		return false
 	}

@@ -6,20 +6,23 @@ import (
 	"gyrum.ai/engine/host"
 	"gyrum.ai/internal/effect/unitlog"
 	"gyrum.ai/internal/record/verdict"
+	"gyrum.ai/internal/system/sdbus"
 )
 
 // runsAfterExit returns the runs of a service if it has exited since it had the properties was. Otherwise it spares the journal.
-func (u *Units) runsAfterExit(ctx context.Context, was, now Properties) verdict.History {
+func (u *Units) runsAfterExit(ctx context.Context, was, now sdbus.Properties) verdict.History {
 	if !hasExited(was, now) {
 		return nil
 	}
 	return u.history(ctx, now.ID)
 }
 
-func hasExited(was, now Properties) bool { return now.Restarts > was.Restarts || now.waitsToRestart() }
+func hasExited(was, now sdbus.Properties) bool {
+	return now.Restarts > was.Restarts || now.WaitsToRestart()
+}
 
 // settledProperties returns the properties of a unit. If a worker's run is just ending, it returns those after that end.
-func (u *Units) settledProperties(ctx context.Context, name string) (Properties, error) {
+func (u *Units) settledProperties(ctx context.Context, name string) (sdbus.Properties, error) {
 	p, err := u.manager.Properties(ctx, name)
 	if err != nil {
 		return p, err
@@ -43,7 +46,7 @@ func (u *Units) history(ctx context.Context, unit string) verdict.History {
 }
 
 // nextRun returns the properties of a service that has recycled, once its restart is over.
-func (u *Units) nextRun(ctx context.Context, p Properties) (Properties, error) {
+func (u *Units) nextRun(ctx context.Context, p sdbus.Properties) (sdbus.Properties, error) {
 	if !AwaitRestart(ctx, u.manager, p) {
 		return p, nil
 	}
@@ -51,7 +54,7 @@ func (u *Units) nextRun(ctx context.Context, p Properties) (Properties, error) {
 }
 
 // unhealthy returns why an active unit fails its probe, or "". A worker that recycles during the probe is asked again in its next run.
-func (u *Units) unhealthy(ctx context.Context, p Properties, h *host.UnitHealth, freshness string) string {
+func (u *Units) unhealthy(ctx context.Context, p sdbus.Properties, h *host.UnitHealth, freshness string) string {
 	why := u.failsProbe(ctx, p, h, freshness)
 	if why == "" || !u.hasJournal() {
 		return why

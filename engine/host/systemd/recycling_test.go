@@ -8,18 +8,19 @@ import (
 
 	"gyrum.ai/engine/host"
 	"gyrum.ai/internal/record/verdict"
+	"gyrum.ai/internal/system/sdbus"
 	"gyrum.ai/internal/util/tool/tooltest"
 )
 
 // tornActivity is a manager whose service exits between the answers about its two states.
 type tornActivity struct{ *asked }
 
-func (m tornActivity) Activity(context.Context, string) (Properties, error) {
-	return Properties{ActiveState: "active", SubState: m.p.SubState, Invocation: m.p.Invocation}, nil
+func (m tornActivity) Activity(context.Context, string) (sdbus.Properties, error) {
+	return sdbus.Properties{ActiveState: "active", SubState: m.p.SubState, Invocation: m.p.Invocation}, nil
 }
 
 func TestASuccessorMayExitWhileItIsLookedAt(t *testing.T) {
-	a := &asked{p: Properties{ID: "a.service", LoadState: "loaded", Type: "simple", Invocation: "a"}}
+	a := &asked{p: sdbus.Properties{ID: "a.service", LoadState: "loaded", Type: "simple", Invocation: "a"}}
 	units := NewUnits(tornActivity{a}, Config{Reloaded: func(context.Context, string) int64 { return 0 }})
 	w := NewWriter(units, control{a: a}, nil, func(context.Context, time.Duration) {
 		a.p.ActiveState = "activating"

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/system/sdbus"
 	"gyrum.ai/internal/util/lazy"
 	"gyrum.ai/internal/util/tool"
 )
@@ -118,7 +119,7 @@ func processTitle(dir string) string {
 
 // hasWorkerFrom reports whether an nginx master has a worker that started before a time and is not shutting down.
 func hasWorkerFrom(master string, before time.Time) bool {
-	booted, ok := bootTime()
+	booted, ok := sdbus.BootTime()
 	if !ok {
 		return false
 	}
@@ -148,7 +149,7 @@ func errorLog(pid string, since time.Time) (name, tail string) {
 }
 
 // reloadEvidence asks the function that the configuration has for it. There is no evidence without one, or without a main process.
-func (u *Units) reloadEvidence(ctx context.Context, p Properties, since time.Time) (evidence string, logged bool, err error) {
+func (u *Units) reloadEvidence(ctx context.Context, p sdbus.Properties, since time.Time) (evidence string, logged bool, err error) {
 	if p.MainPID == 0 || u.Evidence == nil {
 		return "", false, nil
 	}
@@ -156,7 +157,7 @@ func (u *Units) reloadEvidence(ctx context.Context, p Properties, since time.Tim
 }
 
 // lastAcceptedReload returns when the last reload began, or zero if that is unknown or the service may have rejected it.
-func (u *Units) lastAcceptedReload(ctx context.Context, p Properties) int64 {
+func (u *Units) lastAcceptedReload(ctx context.Context, p sdbus.Properties) int64 {
 	began := u.Reloaded(ctx, p.ID)
 	if began == 0 {
 		return 0
@@ -170,7 +171,7 @@ func (u *Units) lastAcceptedReload(ctx context.Context, p Properties) int64 {
 }
 
 // awaitReload returns an error if the service does not take up the job's reload, or if that is unknown.
-func (w *Writer) awaitReload(ctx context.Context, j *job, p Properties) error {
+func (w *Writer) awaitReload(ctx context.Context, j *job, p sdbus.Properties) error {
 	const step = 250 * time.Millisecond
 	for spent := time.Duration(0); ; spent += step {
 		evidence, logged, err := w.units.reloadEvidence(ctx, p, j.queued)
@@ -194,7 +195,7 @@ func (w *Writer) awaitReload(ctx context.Context, j *job, p Properties) error {
 	}
 }
 
-func lostWorkersError(j *job, p Properties) error {
+func lostWorkersError(j *job, p sdbus.Properties) error {
 	name, _ := errorLog(fmt.Sprint(p.MainPID), j.queued)
 	return fault.New(fault.Failed, "%s serves nothing, because its new worker processes have exited; see %s",
 		j.Name, name)
@@ -205,7 +206,7 @@ func lostWorkersError(j *job, p Properties) error {
 const rejected = "rejected"
 
 // noteRejection keeps a reload of nginx due.
-func (w *Writer) noteRejection(j *job, p Properties) {
+func (w *Writer) noteRejection(j *job, p sdbus.Properties) {
 	if j.nginx.master == "" {
 		return
 	}

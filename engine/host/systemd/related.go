@@ -4,10 +4,12 @@ import (
 	"context"
 	"slices"
 	"strings"
+
+	"gyrum.ai/internal/system/sdbus"
 )
 
 // pulledInBy returns a unit that starts this one at boot although this one is not enabled, or "".
-func (u *Units) pulledInBy(ctx context.Context, p Properties, state string) (string, error) {
+func (u *Units) pulledInBy(ctx context.Context, p sdbus.Properties, state string) (string, error) {
 	others := slices.Sorted(slices.Values(p.WantedBy))
 	switch {
 	case len(others) == 0:
@@ -37,7 +39,7 @@ func (u *Units) pulledInBy(ctx context.Context, p Properties, state string) (str
 func isTarget(name string) bool { return strings.HasSuffix(name, ".target") }
 
 // partsDown returns the parts that do not run, of an active unit that only stands for them, as postgresql.service does for its clusters.
-func (u *Units) partsDown(ctx context.Context, p Properties) (down []string, err error) {
+func (u *Units) partsDown(ctx context.Context, p sdbus.Properties) (down []string, err error) {
 	if p.ActiveState != "active" || p.Type != "oneshot" && !isTarget(p.ID) {
 		return nil, nil
 	}

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"gyrum.ai/internal/format/unitfile"
+	"gyrum.ai/internal/system/sdbus"
 )
 
 // links returns where in /etc/systemd/system systemctl enable makes a link for a unit, by the setting that asks for it.
@@ -20,7 +21,7 @@ var links = map[string]func(named, unit string) string{
 }
 
 // settings returns the values of a setting in the files that systemd has loaded for a unit. ok is false if one of them cannot be read.
-func (u *Units) settings(p Properties, section, name string) (values []string, ok bool) {
+func (u *Units) settings(p sdbus.Properties, section, name string) (values []string, ok bool) {
 	var all unitfile.Settings
 	for _, file := range append([]string{p.Fragment}, p.DropIns...) {
 		text, err := u.Read(file)
@@ -38,7 +39,7 @@ func (u *Units) settings(p Properties, section, name string) (values []string, o
 // lacksLinks reports whether an enabled unit has no link for a unit or an alias that its [Install] section names. The section may have changed
 // since the unit was enabled; systemd calls it enabled as long as it has any link. More links than the section names are no
 // difference, because somebody can have added them on purpose (systemctl add-wants).
-func (u *Units) lacksLinks(p Properties) bool {
+func (u *Units) lacksLinks(p sdbus.Properties) bool {
 	if u.Read == nil || p.Fragment == "" || unitfile.Generated(p.Fragment) {
 		return false
 	}
@@ -74,7 +75,7 @@ func (u *Units) exists(link string) bool {
 
 // sameMount reports whether a mounted file system is still the one that the files of its unit describe. Then only its options can
 // differ, and systemd changes them without unmounting it.
-func (u *Units) sameMount(p Properties) bool {
+func (u *Units) sameMount(p sdbus.Properties) bool {
 	if u.Read == nil || p.What == "" || p.ActiveState != "active" || p.Fragment == "" {
 		return false
 	}

@@ -2,6 +2,8 @@ package systemd
 
 import (
 	"testing"
+
+	"gyrum.ai/internal/system/sdbus"
 )
 
 // TestSameMount has the mounts of which the kernel says something else than their unit.
@@ -20,7 +22,7 @@ func TestSameMount(t *testing.T) {
 		{"a bind mount", "What=/etc/../usr/..\nType=none\nOptions=bind", "/dev/none", "ext4", true},
 	} {
 		u := Units{Config: Config{Read: func(string) ([]byte, error) { return []byte("[Mount]\nWhere=/\n" + c.file + "\n"), nil }}}
-		if got := u.sameMount(Properties{ActiveState: "active", Fragment: "/a.mount", What: c.what, Where: "/", Type: c.kind}); got != c.want {
+		if got := u.sameMount(sdbus.Properties{ActiveState: "active", Fragment: "/a.mount", What: c.what, Where: "/", Type: c.kind}); got != c.want {
 			t.Errorf("%s: %t", c.name, got)
 		}
 	}

@@ -8,6 +8,7 @@ import (
 
 	"gyrum.ai/engine/host"
 	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/system/sdbus"
 )
 
 // waiter returns when a job has ended.
@@ -15,13 +16,13 @@ type waiter = func(context.Context) (result string, err error)
 
 // runningServices returns the services of a socket that run. systemd starts no socket while its service runs. It returns nothing for
 // other units, nor for a socket with Accept=yes: each of its connections has a service of its own, which a restart leaves alone.
-func (w *Writer) runningServices(ctx context.Context, socket Properties) []string {
+func (w *Writer) runningServices(ctx context.Context, socket sdbus.Properties) []string {
 	if !strings.HasSuffix(socket.ID, ".socket") || socket.Accept {
 		return nil
 	}
 	var running []string
 	for _, name := range socket.Triggers {
-		if p, err := w.units.manager.Activity(ctx, name); err == nil && !isDown(p) {
+		if p, err := w.units.manager.Activity(ctx, name); err == nil && !sdbus.IsDown(p) {
 			running = append(running, name)
 		}
 	}
@@ -40,7 +41,7 @@ func (w *Writer) begin(ctx context.Context, j *job, jobs []*job) (waiter, error)
 		}
 		return w.restartSockets(ctx, sockets, services)
 	}
-	asking, cancel := context.WithTimeout(ctx, callTimeout)
+	asking, cancel := context.WithTimeout(ctx, sdbus.CallTimeout)
 	defer cancel()
 	return w.control.Job(asking, j.Kind, j.Name)
 }
@@ -52,7 +53,7 @@ func (w *Writer) stopWith(ctx context.Context, names []string) []string {
 	for i := 0; i < len(all); i++ {
 		p, _ := w.units.manager.Properties(ctx, all[i]) // one that cannot be asked about cannot be started either
 		for _, name := range p.StopWith {
-			if by, err := w.units.manager.Properties(ctx, name); err == nil && (!isDown(by) || by.Job == "start") && !slices.Contains(all, name) {
+			if by, err := w.units.manager.Properties(ctx, name); err == nil && (!sdbus.IsDown(by) || by.Job == "start") && !slices.Contains(all, name) {
 				all = append(all, name)
 			}
 		}

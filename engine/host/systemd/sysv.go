@@ -7,6 +7,7 @@ import (
 
 	"gyrum.ai/internal/format/unitfile"
 	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/system/sdbus"
 	"gyrum.ai/internal/util/tool"
 )
 
@@ -14,7 +15,7 @@ import (
 const sysvInstall = "/lib/systemd/systemd-sysv-install"
 
 // initScript returns the name of the init script of which systemd has generated a unit, and an empty string for any other unit.
-func initScript(p Properties) string {
+func initScript(p sdbus.Properties) string {
 	if path.Dir(p.Source) != "/etc/init.d" {
 		return ""
 	}

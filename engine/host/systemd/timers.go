@@ -8,12 +8,12 @@ import (
 	"strings"
 	"time"
 
-	"github.com/godbus/dbus/v5"
 	"golang.org/x/sys/unix"
 
 	"gyrum.ai/engine/host"
 	"gyrum.ai/internal/format/unitfile"
 	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/system/sdbus"
 	"gyrum.ai/internal/util/tool"
 )
 
@@ -30,10 +30,8 @@ const (
 )
 
 // changedTimers returns the active timers whose files the manager has yet to read.
-func (b *Bus) changedTimers(ctx context.Context) (changed []Properties, err error) {
-	names, err := queryBus(ctx, b, func(ctx context.Context, conn *dbus.Conn) ([]string, error) {
-		return queryInState(ctx, conn, "active", "*.timer")
-	})
+func (b *Bus) changedTimers(ctx context.Context) (changed []sdbus.Properties, err error) {
+	names, err := b.InState(ctx, "active", "*.timer")
 	if err != nil {
 		return nil, err
 	}
@@ -78,7 +76,7 @@ func hasChangedSince(file string, since int64) bool {
 }
 
 // canRestartQuietly reports whether a timer will work after restartTimers. found has its files.
-func (b *Bus) canRestartQuietly(ctx context.Context, timer Properties, found unitfile.Unit) bool {
+func (b *Bus) canRestartQuietly(ctx context.Context, timer sdbus.Properties, found unitfile.Unit) bool {
 	settings, err := found.Settings()
 	isTransient := path.Dir(timer.Fragment) == "/run/systemd/transient" // its stop would delete it
 	if err != nil || found.File == "" || found.Masked || isTransient || !timer.CanStop || !timer.CanStart {
@@ -97,7 +95,7 @@ func (b *Bus) canRestartQuietly(ctx context.Context, timer Properties, found uni
 
 // restartTimers restarts timers around a daemon-reload, so that they run no job for a time that has
 // passed. A transient service performs the steps, so they are completed even if gyrum is killed.
-func (b *Bus) restartTimers(ctx context.Context, timers []Properties) error {
+func (b *Bus) restartTimers(ctx context.Context, timers []sdbus.Properties) error {
 	b.restarting.Lock()
 	defer b.restarting.Unlock()
 
@@ -133,7 +131,7 @@ func (b *Bus) restartTimers(ctx context.Context, timers []Properties) error {
 }
 
 // restartScript returns the steps of restartTimers. Each of them runs even if an earlier one fails.
-func restartScript(timers []Properties, now time.Time) string {
+func restartScript(timers []sdbus.Properties, now time.Time) string {
 	var names, before, after []string
 	for _, timer := range timers {
 		names = append(names, timer.ID)
@@ -142,7 +140,7 @@ func restartScript(timers []Properties, now time.Time) string {
 		before = append(before,
 			"mkdir -p "+dir+" "+path.Dir(stampPrefix),
 			"{ echo '[Timer]'; echo Persistent=true; } >"+dropIn,
-			fmt.Sprintf("touch -d %s %s", tool.JournalTime(timer.servedUntil(now)),
+			fmt.Sprintf("touch -d %s %s", tool.JournalTime(timer.ServedUntil(now)),
 				tool.ShellQuote(stampPrefix+timer.ID)))
 		after = append(after, "rm -f "+dropIn, "rmdir --ignore-fail-on-non-empty "+dir)
 	}
@@ -159,31 +157,6 @@ func restartScript(timers []Properties, now time.Time) string {
 	), "; ")
 }
 
-// servedUntil returns the time up to which a timer owes no run. It owes one whose time has come,
-// and that only waits for RandomizedDelaySec= or AccuracySec=.
-func (p Properties) servedUntil(now time.Time) time.Time {
-	due := time.Unix(0, p.nextOnCalendar)
-	if p.SubState == "waiting" && p.nextOnCalendar != 0 && due.Before(now) {
-		return due.Add(-time.Second)
-	}
-	return now
-}
-
-// nextOnCalendar returns the earliest time in the property TimersCalendar, or zero.
-func nextOnCalendar(timers dbus.Variant) (next int64) {
-	rows, _ := timers.Value().([][]any)
-	for _, row := range rows {
-		if len(row) != 3 {
-			continue
-		}
-		at := nanoseconds(dbus.MakeVariant(row[2]))
-		if at > 0 && (next == 0 || at < next) {
-			next = at
-		}
-	}
-	return next
-}
-
 // startTimer performs the restart of a timer, or the start of one that has been stopped and is not
 // meant to catch up. If that fails, the ordinary job follows and says why.
 func (w *Writer) startTimer(ctx context.Context, j *job) {
@@ -194,9 +167,9 @@ func (w *Writer) startTimer(ctx context.Context, j *job) {
 
 	found := unitfile.NewFinder(unitfile.Disk()).Find(j.Name)
 	timer := j.before
-	resumes := j.Kind == host.StartUnit && isDown(timer) && timer.InactiveExit != 0 && !timer.isPersistent
+	resumes := j.Kind == host.StartUnit && sdbus.IsDown(timer) && timer.InactiveExit != 0 && !timer.IsPersistent
 	isDue := j.Kind == host.RestartUnit || resumes
-	if isDue && bus.canRestartQuietly(ctx, timer, found) && bus.restartTimers(ctx, []Properties{timer}) == nil {
+	if isDue && bus.canRestartQuietly(ctx, timer, found) && bus.restartTimers(ctx, []sdbus.Properties{timer}) == nil {
 		j.Kind = host.StartUnit
 	}
 }

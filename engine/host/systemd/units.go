@@ -11,6 +11,7 @@ import (
 
 	"gyrum.ai/engine/host"
 	"gyrum.ai/internal/format/unitfile"
+	"gyrum.ai/internal/system/sdbus"
 )
 
 // Units answers questions about the units of a host. It implements host.Units.
@@ -19,7 +20,7 @@ type Units struct {
 	manager Manager
 
 	mu         sync.Mutex
-	loads      *Loads
+	loads      *sdbus.Loads
 	loaded     map[string]Record
 	hidden     bool // this user may not read the records
 	started    map[string]startInfo
@@ -34,7 +35,7 @@ type Units struct {
 
 // unitLook is what was found out about a unit.
 type unitLook struct {
-	p     Properties
+	p     sdbus.Properties
 	fresh unitFreshness
 }
 
@@ -76,7 +77,7 @@ func (u *Units) Forget() {
 }
 
 // queryUnit asks the manager about a unit and the state of its file.
-func (u *Units) queryUnit(ctx context.Context, name string) (p Properties, state string, err error) {
+func (u *Units) queryUnit(ctx context.Context, name string) (p sdbus.Properties, state string, err error) {
 	if p, err = u.manager.Properties(ctx, name); err != nil {
 		return p, "", err
 	}
@@ -92,7 +93,7 @@ func (u *Units) queryUnit(ctx context.Context, name string) (p Properties, state
 }
 
 // loadTimes returns the load times. It asks the manager only once until Forget.
-func (u *Units) loadTimes(ctx context.Context) (Loads, error) {
+func (u *Units) loadTimes(ctx context.Context) (sdbus.Loads, error) {
 	u.mu.Lock()
 	known := u.loads
 	u.mu.Unlock()
@@ -101,7 +102,7 @@ func (u *Units) loadTimes(ctx context.Context) (Loads, error) {
 	}
 	l, err := u.manager.Loads(ctx)
 	if err != nil {
-		return Loads{}, err
+		return sdbus.Loads{}, err
 	}
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -122,7 +123,7 @@ func (u *Units) Unit(ctx context.Context, q host.UnitQuery) (host.UnitState, err
 		p, state, j, err = u.inspect(ctx, q)
 	}
 	// On a busy host, a worker's whole run can pass between two looks.
-	if err == nil && p.lastExit().AsPlanned() && AwaitRestart(ctx, u.manager, p) {
+	if err == nil && lastExitOf(p).AsPlanned() && AwaitRestart(ctx, u.manager, p) {
 		p, state, j, err = u.inspect(ctx, q)
 	}
 	if err != nil {
@@ -138,7 +139,7 @@ func (u *Units) Unit(ctx context.Context, q host.UnitQuery) (host.UnitState, err
 	u.mu.Lock()
 	u.looks[q.Name] = unitLook{p, j}
 	u.mu.Unlock()
-	isInLoop := loops && !isDown(p) || u.isBetweenFailures(ctx, p)
+	isInLoop := loops && !sdbus.IsDown(p) || u.isBetweenFailures(ctx, p)
 	if isInLoop { // all phases of a loop are one state, so that they have one plan
 		p.ActiveState, p.SubState = "activating", "auto-restart" // as it was a moment ago; the pause can be shorter than a look
 	}
@@ -205,7 +206,7 @@ func (u *Units) Unit(ctx context.Context, q host.UnitQuery) (host.UnitState, err
 
 // localDropIns returns the administrator's drop-ins of a unit, and its file if that hides another one, as after systemctl edit --full.
 // The manager overlooks a new directory of drop-ins until its next reload.
-func (u *Units) localDropIns(name string, p Properties) []string {
+func (u *Units) localDropIns(name string, p sdbus.Properties) []string {
 	onDisk, _ := u.Glob("/etc/systemd/system/" + strings.ReplaceAll(name, `\`, `\\`) + ".d/[^.]*.conf") // the loaded ones are known anyway
 	all := slices.DeleteFunc(slices.Concat(p.DropIns, onDisk), func(file string) bool { return !unitfile.Local(file) })
 	if p.LoadState == "loaded" && unitfile.Local(p.Fragment) && slices.ContainsFunc(unitfile.Outranked(name, p.Fragment), func(file string) bool {
@@ -251,14 +252,14 @@ type unitFreshness struct {
 }
 
 // inspect asks the manager about a unit and checks its freshness.
-func (u *Units) inspect(ctx context.Context, q host.UnitQuery) (Properties, string, unitFreshness, error) {
+func (u *Units) inspect(ctx context.Context, q host.UnitQuery) (sdbus.Properties, string, unitFreshness, error) {
 	p, state, err := u.queryUnit(ctx, q.Name)
 	if err != nil {
-		return Properties{}, "", unitFreshness{}, err
+		return sdbus.Properties{}, "", unitFreshness{}, err
 	}
 	inputs, err := u.inputs(ctx, p, q)
 	if err != nil {
-		return Properties{}, "", unitFreshness{}, err
+		return sdbus.Properties{}, "", unitFreshness{}, err
 	}
 	j := unitFreshness{inputs: inputs, names: []string{}}
 	for _, in := range inputs {
@@ -276,7 +277,7 @@ func (u *Units) inspect(ctx context.Context, q host.UnitQuery) (Properties, stri
 	}
 	loads, err := u.loadTimes(ctx)
 	if err != nil {
-		return Properties{}, "", unitFreshness{}, err
+		return sdbus.Properties{}, "", unitFreshness{}, err
 	}
 	running, record := u.process(q.Name, p, loads), u.withReload(u.record(q.Name), q.Name, p.Invocation)
 	j.Freshness = CheckFreshness(running, inputs, record)
@@ -331,11 +332,11 @@ func (u *Units) noteRead(name, invocation string, inputs []Input, isRead func(In
 }
 
 // process describes the unit's running process. It also uses what is known from starting the unit.
-func (u *Units) process(name string, p Properties, l Loads) Process {
+func (u *Units) process(name string, p sdbus.Properties, l sdbus.Loads) Process {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	r := Process{
-		Running: true, Invocation: p.Invocation, Start: p.InactiveExit, MainStart: p.firstMainStart(),
+		Running: true, Invocation: p.Invocation, Start: p.InactiveExit, MainStart: p.FirstMainStart(),
 		Loads: append([]int64{l.Boot, l.Last}, u.knownLoads...), SameDefinition: sameDefinition(p, l),
 	}
 	if born, ok := u.appeared[strings.TrimPrefix(p.Fragment, "/usr")]; ok {
@@ -352,13 +353,13 @@ func (u *Units) process(name string, p Properties, l Loads) Process {
 }
 
 // sameDefinition returns the value for Process.SameDefinition.
-func sameDefinition(p Properties, l Loads) bool {
+func sameDefinition(p sdbus.Properties, l sdbus.Loads) bool {
 	return p.InactiveExit != 0 && p.InactiveEnter == 0 && !l.LastUnknown && l.Last < p.InactiveExit && !p.NeedReload
 }
 
 // noteStart remembers what is known right after a start. After a later daemon-reload, it could no longer be found
 // out.
-func (u *Units) noteStart(ctx context.Context, name string, p Properties) {
+func (u *Units) noteStart(ctx context.Context, name string, p sdbus.Properties) {
 	l, err := u.loadTimes(ctx)
 	if err != nil {
 		return // without it, the times decide

@@ -9,17 +9,18 @@ import (
 	"time"
 
 	"gyrum.ai/engine/host"
+	"gyrum.ai/internal/system/sdbus"
 	"gyrum.ai/internal/util/tool/tooltest"
 )
 
 // observed is a manager with one service, which has the properties next from the first time that it is watched.
 type observed struct {
 	asked
-	next    Properties
+	next    sdbus.Properties
 	watched bool
 }
 
-func (o *observed) Activity(context.Context, string) (Properties, error) {
+func (o *observed) Activity(context.Context, string) (sdbus.Properties, error) {
 	o.p = o.next
 	o.watched = true
 	return o.p, nil
@@ -45,8 +46,8 @@ func stateOf(t *testing.T, m Manager, text string) host.UnitState {
 	return s
 }
 
-func runningFor(age time.Duration, restarts uint32) Properties {
-	return Properties{ID: "a.service", LoadState: "loaded", ActiveState: "active", SubState: "running", Type: "simple", FileState: "enabled",
+func runningFor(age time.Duration, restarts uint32) sdbus.Properties {
+	return sdbus.Properties{ID: "a.service", LoadState: "loaded", ActiveState: "active", SubState: "running", Type: "simple", FileState: "enabled",
 		Fragment: "/etc/systemd/system/a.service", Restarts: restarts, ActiveEnter: time.Now().Add(-age).UnixNano()}
 }
 

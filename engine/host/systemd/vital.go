@@ -13,6 +13,7 @@ import (
 
 	"gyrum.ai/internal/effect/readers"
 	"gyrum.ai/internal/format/unitfile"
+	"gyrum.ai/internal/system/sdbus"
 )
 
 // This file tells what the restart of a unit would cost.
@@ -26,7 +27,7 @@ func (u *Units) FactsOf(ctx context.Context, unit string) (readers.UnitFacts, er
 
 	facts := readers.UnitFacts{Runs: true, CanReload: p.CanReload, Dependents: p.StopWith}
 	hasProcess := p.MainPID != 0 || p.SubState == "running" // an init script may have no main process
-	facts.CanRestart = p.CanStop && p.CanStart && hasProcess && !p.isJob()
+	facts.CanRestart = p.CanStop && p.CanStart && hasProcess && !isJob(p)
 	for _, name := range p.TriggeredBy {
 		trigger, err := u.manager.Activity(ctx, name)
 		if err != nil {
@@ -60,8 +61,8 @@ func (u *Units) SeemsVital(ctx context.Context, unit string) bool {
 		return true
 	}
 
-	runsWorkloads := p.delegates && !unitfile.Quadlet(p.Source)
-	makesNetwork := slices.ContainsFunc(p.before, func(later string) bool {
+	runsWorkloads := p.Delegates && !unitfile.Quadlet(p.Source)
+	makesNetwork := slices.ContainsFunc(p.Before, func(later string) bool {
 		return slices.Contains([]string{"network-pre.target", "network.target", "network-online.target"}, later)
 	})
 	if runsWorkloads || makesNetwork || IsVitalName(p.ID) {
@@ -76,8 +77,8 @@ func (u *Units) SeemsVital(ctx context.Context, unit string) bool {
 }
 
 // processesOf returns the ids of a unit's processes.
-func processesOf(p Properties) (all []string) {
-	if p.controlGroup == "" {
+func processesOf(p sdbus.Properties) (all []string) {
+	if p.ControlGroup == "" {
 		return nil
 	}
 
@@ -90,7 +91,7 @@ func processesOf(p Properties) (all []string) {
 		return nil
 	}
 	for _, root := range []string{"/sys/fs/cgroup", "/sys/fs/cgroup/systemd"} { // the second is that of cgroup v1
-		_ = filepath.WalkDir(root+p.controlGroup, collect) // collect returns no error
+		_ = filepath.WalkDir(root+p.ControlGroup, collect) // collect returns no error
 	}
 	return all
 }

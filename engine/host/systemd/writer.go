@@ -11,15 +11,8 @@ import (
 
 	"gyrum.ai/internal/format/unitfile"
 	"gyrum.ai/internal/record/fault"
+	"gyrum.ai/internal/system/sdbus"
 )
-
-// Sleep returns after d or when the context ends.
-func Sleep(ctx context.Context, d time.Duration) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
-}
 
 // Writer changes units. It implements host.UnitWriter.
 type Writer struct {
@@ -39,7 +32,7 @@ func NewWriter(u *Units, c Control, save func(raw []byte) error, sleep func(cont
 }
 
 // notUpText explains why a unit is not running although its start job succeeded.
-func notUpText(name string, p Properties) string {
+func notUpText(name string, p sdbus.Properties) string {
 	switch {
 	case len(p.Unmet) > 0:
 		return fmt.Sprintf("%s was not started, because this condition is not met: %s", name, strings.Join(p.Unmet, ", "))
@@ -57,7 +50,7 @@ func notUpText(name string, p Properties) string {
 }
 
 // logHint names the command that shows the unit's log, if systemd tried to start the unit.
-func logHint(name string, p Properties) string {
+func logHint(name string, p sdbus.Properties) string {
 	if p.LoadState != "" && p.LoadState != "loaded" && p.LoadState != "merged" || len(p.Unmet) > 0 {
 		return ""
 	}
@@ -65,7 +58,7 @@ func logHint(name string, p Properties) string {
 }
 
 // resultText explains systemd's result words.
-func resultText(p Properties, job string) string {
+func resultText(p sdbus.Properties, job string) string {
 	switch {
 	case p.LoadState == "masked":
 		return "it is masked"
@@ -92,7 +85,7 @@ func resultText(p Properties, job string) string {
 }
 
 // exitText describes how the main process ended.
-func exitText(p Properties) string {
+func exitText(p sdbus.Properties) string {
 	switch p.ExecMainCode {
 	case 1:
 		return fmt.Sprintf(" with exit status %d", p.ExecMainStatus)
@@ -163,7 +156,7 @@ func (w *Writer) LinksOutdate(ctx context.Context, names []string) (bool, error)
 			return true, err
 		}
 	}
-	i := slices.IndexFunc(names, func(name string) bool { return !isTemplate(name) })
+	i := slices.IndexFunc(names, func(name string) bool { return !sdbus.IsTemplate(name) })
 	if i < 0 {
 		return true, nil // a template has no state
 	}
@@ -220,11 +213,11 @@ func (w *Writer) Reload(ctx context.Context) error {
 
 // Failed lists the failed units for a name: the unit itself, or the instances of a template.
 func (w *Writer) Failed(ctx context.Context, name string) ([]string, error) {
-	if err := checkName(name); err != nil {
+	if err := sdbus.CheckName(name); err != nil {
 		return nil, err
 	}
 	pattern := name // a name contains no *, ? or [, and in systemd's patterns a backslash stands for itself
-	if isTemplate(name) {
+	if sdbus.IsTemplate(name) {
 		i := strings.LastIndexByte(name, '.')
 		pattern = name[:i] + "*" + name[i:]
 	}

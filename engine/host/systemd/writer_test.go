@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"gyrum.ai/engine/host"
+	"gyrum.ai/internal/system/sdbus"
 )
 
 // watchTime is how long a started service of the type simple is watched.
@@ -14,13 +15,13 @@ const watchTime = 2 * time.Second
 // asked is a manager with one unit. It records the jobs.
 type asked struct {
 	Manager
-	p    Properties
+	p    sdbus.Properties
 	jobs []host.UnitJobKind
 }
 
-func (a *asked) Properties(context.Context, string) (Properties, error) { return a.p, nil }
-func (a *asked) Activity(context.Context, string) (Properties, error)   { return a.p, nil }
-func (a *asked) Loads(context.Context) (Loads, error)                   { return Loads{}, nil }
+func (a *asked) Properties(context.Context, string) (sdbus.Properties, error) { return a.p, nil }
+func (a *asked) Activity(context.Context, string) (sdbus.Properties, error)   { return a.p, nil }
+func (a *asked) Loads(context.Context) (sdbus.Loads, error)                   { return sdbus.Loads{}, nil }
 
 // control is its changing side. Every job makes the unit active.
 type control struct {
@@ -38,8 +39,8 @@ func (c control) Job(_ context.Context, kind host.UnitJobKind, _ string) (func(c
 // If a unit waits for its next automatic restart, a start job waits too. A restart job begins at once.
 func TestAStartDoesNotWaitForARestart(t *testing.T) {
 	for sub, want := range map[string]host.UnitJobKind{"auto-restart": host.RestartUnit, "auto-restart-queued": host.RestartUnit, "start": host.StartUnit, "start-pre": host.StartUnit} {
-		a := &asked{p: Properties{ID: "a.service", LoadState: "loaded", ActiveState: "activating", SubState: sub, Type: "notify"}}
-		w := NewWriter(NewUnits(a, Config{}), control{a: a}, nil, Sleep)
+		a := &asked{p: sdbus.Properties{ID: "a.service", LoadState: "loaded", ActiveState: "activating", SubState: sub, Type: "notify"}}
+		w := NewWriter(NewUnits(a, Config{}), control{a: a}, nil, sdbus.Sleep)
 		if err := w.Run(context.Background(), []host.UnitJob{{Name: "a.service", Kind: host.StartUnit}})[0]; err != nil || len(a.jobs) != 1 || a.jobs[0] != want {
 			t.Errorf("%s: jobs %v, %v", sub, a.jobs, err)
 		}
@@ -48,8 +49,8 @@ func TestAStartDoesNotWaitForARestart(t *testing.T) {
 
 // While a started unit is watched, another group can restart it. That is no crash.
 func TestARestartByOthersIsNoCrash(t *testing.T) {
-	up := func(invocation string, restarts uint32) Properties {
-		return Properties{ID: "a.service", LoadState: "loaded", ActiveState: "active", SubState: "running", Type: "simple", Invocation: invocation, Restarts: restarts}
+	up := func(invocation string, restarts uint32) sdbus.Properties {
+		return sdbus.Properties{ID: "a.service", LoadState: "loaded", ActiveState: "active", SubState: "running", Type: "simple", Invocation: invocation, Restarts: restarts}
 	}
 	restarting := up("1", 0)
 	restarting.ActiveState, restarting.SubState, restarting.Job = "deactivating", "stop-sigterm", "restart"
@@ -57,16 +58,16 @@ func TestARestartByOthersIsNoCrash(t *testing.T) {
 	down.ActiveState, down.SubState, down.Job = "inactive", "dead", ""
 	again.ActiveState, again.SubState = "activating", "auto-restart"
 	for name, c := range map[string]struct {
-		then []Properties // what it is like after each look
+		then []sdbus.Properties // what it is like after each look
 		ok   bool
 	}{
 		"stays":                   {nil, true},
-		"restarted by others":     {[]Properties{restarting, restarting, up("2", 0)}, true},
-		"restarted between looks": {[]Properties{up("1", 0), up("2", 0)}, true},
-		"crashed":                 {[]Properties{up("1", 0), up("2", 1)}, false},
-		"waits after a crash":     {[]Properties{up("1", 0), again}, false},
-		"ended":                   {[]Properties{up("1", 0), down}, false},
-		"restarted for ever":      {[]Properties{up("2", 0), up("3", 0), up("4", 0), up("5", 0), up("6", 0), up("7", 0), up("8", 0)}, false},
+		"restarted by others":     {[]sdbus.Properties{restarting, restarting, up("2", 0)}, true},
+		"restarted between looks": {[]sdbus.Properties{up("1", 0), up("2", 0)}, true},
+		"crashed":                 {[]sdbus.Properties{up("1", 0), up("2", 1)}, false},
+		"waits after a crash":     {[]sdbus.Properties{up("1", 0), again}, false},
+		"ended":                   {[]sdbus.Properties{up("1", 0), down}, false},
+		"restarted for ever":      {[]sdbus.Properties{up("2", 0), up("3", 0), up("4", 0), up("5", 0), up("6", 0), up("7", 0), up("8", 0)}, false},
 	} {
 		a := &asked{p: up("1", 0)}
 		started, slept := 0, time.Duration(0)

@@ -1,43 +1,6 @@
-package systemd
+package sdbus
 
-import (
-	"context"
-	"time"
-
-	"gyrum.ai/engine/host"
-)
-
-// Manager is the reading side of a service manager: the bus, or a model of it in tests. Its errors are faults.
-type Manager interface {
-	// Properties returns the properties of one unit. The manager loads the unit if necessary. A unit that does not
-	// exist has LoadState "not-found".
-	Properties(ctx context.Context, name string) (Properties, error)
-	// Activity returns only ActiveState, SubState, Invocation and Restarts, which takes a tenth of the time.
-	Activity(ctx context.Context, name string) (Properties, error)
-	// FileState returns the answer to GetUnitFileState: a word of systemctl(1), is-enabled, or "" if there is no
-	// unit file. The unit's own property of that name can be older than the links on disk.
-	FileState(ctx context.Context, name string) (string, error)
-	// Loads returns when the manager read all unit files.
-	Loads(ctx context.Context) (Loads, error)
-	// Failed lists the units that match a pattern and have failed.
-	Failed(ctx context.Context, pattern string) ([]string, error)
-}
-
-// Control is the changing side of a service manager.
-type Control interface {
-	// Job queues a job that starts, stops or restarts a unit. wait returns when the job has ended. The result is the manager's
-	// word: done, canceled, timeout, failed, dependency, skipped, and others in newer versions.
-	Job(ctx context.Context, kind host.UnitJobKind, name string) (wait func(context.Context) (result string, err error), err error)
-	// Hold keeps the manager from unloading a unit, if the connection allows it.
-	Hold(ctx context.Context, name string) (release func())
-	// EnableFile and DisableFile change the links of a unit file in /etc. carries is false if the file has no
-	// [Install] section that names links.
-	EnableFile(ctx context.Context, name string) (carries bool, err error)
-	DisableFile(ctx context.Context, name string) error
-	MaskFile(ctx context.Context, name string, masked bool) error
-	Reload(ctx context.Context) error
-	ResetFailed(ctx context.Context, name string) error
-}
+import "time"
 
 // Loads has the two times that a manager remembers of reading all unit files, in nanoseconds since the epoch.
 type Loads struct {
@@ -97,29 +60,29 @@ type Properties struct {
 	// StartTimeout and StopTimeout are zero if the unit has none.
 	StartTimeout, StopTimeout time.Duration
 
-	// activeExit is when the unit last stopped being active, and restartDelay is RestartSec=.
-	activeExit   int64
-	restartDelay time.Duration
-	// mayRestart is set unless Restart= is "no".
-	mayRestart bool
-	// before has the units that are ordered after this one.
-	before []string
-	// controlGroup is the path of its cgroup. delegates is set if it may manage the groups below.
-	controlGroup string
-	delegates    bool
-	// isPersistent is a timer's Persistent=, and nextOnCalendar its next run without any delay.
-	isPersistent   bool
+	// ActiveExit is when the unit last stopped being active, and restartDelay is RestartSec=.
+	ActiveExit   int64
+	RestartDelay time.Duration
+	// MayRestart is set unless Restart= is "no".
+	MayRestart bool
+	// Before has the units that are ordered after this one.
+	Before []string
+	// ControlGroup is the path of its cgroup. delegates is set if it may manage the groups below.
+	ControlGroup string
+	Delegates    bool
+	// IsPersistent is a timer's Persistent=, and nextOnCalendar its next run without any delay.
+	IsPersistent   bool
 	nextOnCalendar int64
 }
 
-// readsEarlier reports whether other processes of a service can have read its files before the one that systemd calls the main process.
-func (p Properties) readsEarlier() bool { return p.Type == "forking" || p.Type == "oneshot" }
+// ReadsEarlier reports whether other processes of a service can have read its files before the one that systemd calls the main process.
+func (p Properties) ReadsEarlier() bool { return p.Type == "forking" || p.Type == "oneshot" }
 
-// firstMainStart returns the value for Process.MainStart.
-func (p Properties) firstMainStart() int64 {
+// FirstMainStart returns the value for Process.MainStart.
+func (p Properties) FirstMainStart() int64 {
 	// A main process that began later has taken the place of the first one, and has that one's environment.
 	isFirst := p.MainStart <= p.ActiveEnter || p.ActiveState == "activating"
-	if !isFirst || p.readsEarlier() {
+	if !isFirst || p.ReadsEarlier() {
 		return 0
 	}
 	return p.MainStart
@@ -135,17 +98,30 @@ type EnvironmentFile struct {
 func (p Properties) Running() bool {
 	switch p.ActiveState {
 	case "active", "reloading", "refreshing", "activating":
-		return !p.waitsToRestart()
+		return !p.WaitsToRestart()
 	}
 	return false
 }
 
-// inTransition reports whether the unit is starting or stopping.
-func (p Properties) inTransition() bool {
+// InTransition reports whether the unit is starting or stopping.
+func (p Properties) InTransition() bool {
 	return p.ActiveState == "activating" || p.ActiveState == "deactivating"
 }
 
-// waitsToRestart reports whether the unit has ended and systemd waits before it starts the unit again.
-func (p Properties) waitsToRestart() bool {
+// WaitsToRestart reports whether the unit has ended and systemd waits before it starts the unit again.
+func (p Properties) WaitsToRestart() bool {
 	return p.SubState == "auto-restart" || p.SubState == "auto-restart-queued"
 }
+
+// ServedUntil returns the time up to which a timer owes no run. It owes one whose time has come,
+// and that only waits for RandomizedDelaySec= or AccuracySec=.
+func (p Properties) ServedUntil(now time.Time) time.Time {
+	due := time.Unix(0, p.nextOnCalendar)
+	if p.SubState == "waiting" && p.nextOnCalendar != 0 && due.Before(now) {
+		return due.Add(-time.Second)
+	}
+	return now
+}
+
+// IsDown reports whether a unit is inactive or has failed.
+func IsDown(p Properties) bool { return p.ActiveState == "inactive" || p.ActiveState == "failed" }

@@ -1,4 +1,4 @@
-package catalog
+package keep
 
 import (
 	"errors"
@@ -124,9 +124,8 @@ type site struct {
 }
 
 func (d *draft) siteOf(declared *manifest.Declared) (*site, error) {
-	c, h := d.catalog, d.plan.record
-	file, report := c.dir.Parse(declared.Pos.File)
-	s := &site{declared: declared, hostFile: h.file, role: file.Required(report)}
+	file, report := d.plan.Dir.Parse(declared.Pos.File)
+	s := &site{declared: declared, hostFile: d.plan.HostFile, role: file.Required(report)}
 	if s.role != nil {
 		s.item = s.role.PathOf(declared.Pos.Line, declared.Pos.Column)
 	}
@@ -134,12 +133,7 @@ func (d *draft) siteOf(declared *manifest.Declared) (*site, error) {
 		return nil, fmt.Errorf("%s has no item of its own for it; change the role by hand", declared.Pos.File)
 	}
 
-	s.compiled, _ = c.withValues(declared.Role)
-	if s.compiled != nil {
-		rec, _ := c.catalog()
-		settings, _ := c.converted(s.compiled, h, rec, declared.Role) // the plan has no errors
-		s.request = (&lookups{catalog: c, host: h, role: declared.Role}).request(settings)
-	}
+	s.compiled, s.request = d.plan.Values(declared.Role)
 	return s, nil
 }
 

@@ -1,4 +1,4 @@
-package systemd
+package sdbus
 
 import (
 	"cmp"
@@ -12,7 +12,7 @@ import (
 	"gyrum.ai/internal/record/fault"
 )
 
-// Surveyed is a unit in the result of Bus.Survey.
+// Surveyed is a unit in the result of Client.Survey.
 type Surveyed struct {
 	// Properties has ID, LoadState, ActiveState, SubState, Job, Result, Restarts and MainPID.
 	Properties
@@ -35,7 +35,7 @@ type listed struct {
 }
 
 // Survey returns the loaded services and the failed units of all types. It asks for few properties, since an apply calls it twice.
-func (b *Bus) Survey(ctx context.Context, named []string) ([]Surveyed, error) {
+func (b *Client) Survey(ctx context.Context, named []string) ([]Surveyed, error) {
 	conn, err := b.queryConn()
 	if err != nil {
 		return nil, err
@@ -62,7 +62,7 @@ func (b *Bus) Survey(ctx context.Context, named []string) ([]Surveyed, error) {
 		if l.Sub == "running" {
 			q.get(l.Name, "Service", "MainPID", &u.MainPID)
 		}
-		if u.waitsToRestart() {
+		if u.WaitsToRestart() {
 			q.get(l.Name, "Service", "Result", &u.Result)
 		}
 	}

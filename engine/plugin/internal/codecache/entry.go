@@ -1,4 +1,4 @@
-package plugin
+package codecache
 
 import (
 	"bytes"
@@ -13,16 +13,16 @@ import (
 	"gyrum.ai/internal/system/own"
 )
 
-// sealName is a file beside the compiled code of a module. It lists every file of the entry with its checksum. The
+// SealName is a file beside the compiled code of a module. It lists every file of the entry with its checksum. The
 // engine does not load an entry that has other files or differs by a single bit, because a wrong offset in native code
 // crashes the process.
-const sealName = "seal"
+const SealName = "seal"
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // intact reports whether the files in the folder are exactly those in its seal file, with the same checksums.
 func intact(dir string) bool {
-	want, err := os.ReadFile(filepath.Join(dir, sealName))
+	want, err := os.ReadFile(filepath.Join(dir, SealName))
 	if err != nil {
 		return false
 	}
@@ -30,19 +30,19 @@ func intact(dir string) bool {
 	return err == nil && bytes.Equal(want, got)
 }
 
-// seal writes the seal file with the checksums of all files in the folder.
-func seal(dir string) error {
+// Seal writes the seal file with the checksums of all files in the folder.
+func Seal(dir string) error {
 	content, err := checksums(dir)
 	if err != nil {
 		return err
 	}
-	return own.WriteFile(filepath.Join(dir, sealName), content) // a power cut that damages it changes its checksum
+	return own.WriteFile(filepath.Join(dir, SealName), content) // a power cut that damages it changes its checksum
 }
 
 // compiledIn lists the compiled files in a module's folder. It skips temporary files, which may be incomplete.
 func compiledIn(dir string) (files []string) {
 	_ = filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
-		if err == nil && !d.IsDir() && d.Name() != sealName && !strings.HasSuffix(path, ".tmp") {
+		if err == nil && !d.IsDir() && d.Name() != SealName && !strings.HasSuffix(path, ".tmp") {
 			files = append(files, path)
 		}
 		return err

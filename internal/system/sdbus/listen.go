@@ -1,4 +1,4 @@
-package systemd
+package sdbus
 
 import (
 	"context"
@@ -37,7 +37,7 @@ func Listen(ctx context.Context, units []string) (*Listener, error) {
 }
 
 func (l *Listener) subscribe(ctx context.Context, units []string) error {
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	ctx, cancel := context.WithTimeout(ctx, CallTimeout)
 	defer cancel()
 	if len(l.conn.Names()) > 0 { // there is no bus behind a private connection, and so nothing to match
 		for _, rule := range [][]dbus.MatchOption{

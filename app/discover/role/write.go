@@ -1,4 +1,4 @@
-package discover
+package role
 
 import (
 	"bytes"
@@ -18,22 +18,27 @@ import (
 // ErrExists is the error for a manifest that is there already.
 var ErrExists = errors.New("the manifest exists")
 
-// Write writes a role into a catalog. It returns ErrExists, and writes nothing, if the role has a manifest.
-func Write(root *os.Root, r *Role) (err error) {
-	name := catalog.Locate(root.FS(), path.Join("host-roles", r.Name+".yaml"))
-	for _, taken := range []string{name, path.Join("host-roles", r.Name+".cue"), path.Join("host-roles", r.Name)} {
+// CheckNew returns ErrExists if a catalog has a manifest or a directory for a role.
+func CheckNew(root *os.Root, name string) error {
+	dir := path.Join("host-roles", name)
+	for _, taken := range []string{catalog.Locate(root.FS(), dir+".yaml"), dir + ".cue", dir} {
 		if _, err := root.Lstat(taken); err == nil {
 			return fmt.Errorf("%s: %w", taken, ErrExists)
 		}
 	}
-	r.escapePlaceholders()
-	if err := r.writeFiles(root); err != nil {
-		return err
-	}
-	return write(root, name, r.YAML())
+	return nil
 }
 
-func (r *Role) writeFiles(root *os.Root) error {
+// Write writes a role that has passed CheckNew into a catalog.
+func (r *Role) Write(root *os.Root) error {
+	if err := r.WriteFiles(root); err != nil {
+		return err
+	}
+	return write(root, catalog.Locate(root.FS(), path.Join("host-roles", r.Name+".yaml")), r.YAML())
+}
+
+// WriteFiles writes the role's files folder.
+func (r *Role) WriteFiles(root *os.Root) error {
 	for _, file := range slices.Sorted(maps.Keys(r.Files)) {
 		if err := write(root, path.Join("host-roles", r.Name, "files", file), r.Files[file]); err != nil {
 			return err
@@ -49,8 +54,8 @@ func write(root *os.Root, name string, raw []byte) error {
 	return root.WriteFile(name, raw, 0o644)
 }
 
-// rewrite replaces a file of the catalog, which keeps its mode.
-func rewrite(root *os.Root, name string, raw []byte) error {
+// Rewrite replaces a file of the catalog, which keeps its mode.
+func Rewrite(root *os.Root, name string, raw []byte) error {
 	info, err := root.Stat(name)
 	if err != nil {
 		return err
@@ -86,35 +91,9 @@ func AddRoles(root *os.Root, host string, roles []string) error {
 			return fmt.Errorf("the roles of %s are written in a way that cannot be changed here; add these by hand: %q", name, roles)
 		}
 		if !bytes.Equal(changed, raw) {
-			if err := rewrite(root, name, changed); err != nil {
+			if err := Rewrite(root, name, changed); err != nil {
 				return err
 			}
-		}
-	}
-	return nil
-}
-
-// StoreSecrets writes the secrets of a role to where its manifest refers to. Only root can read them. A file with another content is
-// not overwritten.
-func StoreSecrets(h Host, r *Role) error {
-	for _, name := range slices.Sorted(maps.Keys(r.Secrets)) {
-		at := h.path(name)
-		if err := os.MkdirAll(filepath.Dir(at), 0o700); err != nil {
-			return err
-		}
-		f, err := os.OpenFile(at, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o400)
-		if errors.Is(err, fs.ErrExist) {
-			if known, err := os.ReadFile(at); err != nil || !bytes.Equal(known, r.Secrets[name]) {
-				return fmt.Errorf("%s exists and has another value; move it away, or delete it if nothing uses it", name)
-			}
-			continue
-		}
-		if err != nil {
-			return err
-		}
-		_, err = f.Write(r.Secrets[name])
-		if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
-			return errors.Join(err, os.Remove(at))
 		}
 	}
 	return nil

@@ -1,4 +1,4 @@
-package catalog
+package keep
 
 import (
 	"bytes"
@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/catalog/internal/tree"
+	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/manifest/document"
 	"gyrum.ai/internal/record/manualedit"
 )
@@ -26,13 +27,13 @@ func (d *draft) declarations() map[string]declarations {
 		return d.hosts
 	}
 	d.hosts = map[string]declarations{}
-	d.catalog.Plans(func(name string, p *HostPlan, _ []Finding) {
+	d.plan.EachHost(func(name string, resources []drift.Resource, isValid bool) {
 		d.hosts[name] = nil
-		if p == nil {
+		if !isValid {
 			return
 		}
 		d.hosts[name] = declarations{}
-		for _, res := range p.Resources {
+		for _, res := range resources {
 			d.hosts[name][res.ID] = res.View
 		}
 	})
@@ -112,7 +113,7 @@ func changedFields(was, now []byte, except []string) []string {
 
 // mayAffect reports whether a host that cannot be rendered may have a role whose files differ from those of an earlier draft.
 func (d *draft) mayAffect(host string, earlier *draft) bool {
-	roles, _ := d.catalog.Effective(host)
+	roles, isKnown := d.plan.RolesOf(host)
 	for name, content := range d.files {
 		inRoles, isRole := strings.CutPrefix(name, tree.RolesDir+"/")
 		if !isRole || bytes.Equal(content, earlier.files[name]) {
@@ -122,7 +123,7 @@ func (d *draft) mayAffect(host string, earlier *draft) bool {
 		if !isSource {
 			role = tree.Stem(role)
 		}
-		if roles == nil || slices.ContainsFunc(roles, func(u RoleUse) bool { return u.Name == role }) {
+		if !isKnown || slices.Contains(roles, role) {
 			return true
 		}
 	}

@@ -1,4 +1,6 @@
-package systemd
+// Package sdbus is the D-Bus client of systemd: it reads the properties of units, queues jobs, and
+// outlasts a daemon-reexec.
+package sdbus
 
 import (
 	"context"
@@ -36,33 +38,28 @@ const privateSocket = "/run/systemd/private"
 
 const systemSocket = "/var/run/dbus/system_bus_socket"
 
-// callTimeout limits one question. systemd answers within a millisecond unless it hangs.
-const callTimeout = 25 * time.Second
+// CallTimeout limits one question. systemd answers within a millisecond unless it hangs.
+const CallTimeout = 25 * time.Second
 
 // dialTimeout limits how long a new connection may take.
 const dialTimeout = 10 * time.Second
 
-// Bus is the service manager of this machine. It connects when it is first used, with a second connection for
-// changes. It implements Manager and Control. The zero value is ready to use.
-type Bus struct {
+// Client talks to the service manager of this machine. It connects when it is first used, with a
+// second connection for changes. The zero value is ready to use.
+type Client struct {
 	mu      sync.Mutex
 	conn    *dbus.Conn
 	dialErr error
 	control *sysd.Conn
 	// reached is set once a connection was made, and away while retry has given up.
 	reached, away atomic.Bool
-	// restarting is held during restartTimers.
-	restarting sync.Mutex
-	// beforeTimers is when the timers of its last call got their files. The manager reports only
-	// a later load.
-	beforeTimers atomic.Int64
 }
 
 // Connect connects to the manager, so that the first question need not wait for that.
-func (b *Bus) Connect() { _, _ = b.queryConn() } // the first question returns the error
+func (b *Client) Connect() { _, _ = b.queryConn() } // the first question returns the error
 
 // Close closes the connections.
-func (b *Bus) Close() {
+func (b *Client) Close() {
 	if !b.mu.TryLock() {
 		go b.closeLater() // a connection is being made, which can take long
 		return
@@ -71,13 +68,13 @@ func (b *Bus) Close() {
 	b.close()
 }
 
-func (b *Bus) closeLater() {
+func (b *Client) closeLater() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.close()
 }
 
-func (b *Bus) close() {
+func (b *Client) close() {
 	if b.conn != nil {
 		b.conn.Close()
 	}
@@ -185,7 +182,7 @@ func waitReady(conn *dbus.Conn) error {
 
 // queryConn returns the connection for questions. It remembers an error for the whole run, so that not every unit
 // waits for a missing systemd.
-func (b *Bus) queryConn() (*dbus.Conn, error) {
+func (b *Client) queryConn() (*dbus.Conn, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.conn != nil && b.conn.Connected() {
@@ -206,7 +203,7 @@ func (b *Bus) queryConn() (*dbus.Conn, error) {
 }
 
 // changeConn returns the connection for changes, which also receives the signals about finished jobs.
-func (b *Bus) changeConn() (*sysd.Conn, error) {
+func (b *Client) changeConn() (*sysd.Conn, error) {
 	if _, err := b.queryConn(); err != nil {
 		return nil, err
 	}
@@ -409,4 +406,10 @@ func invocation(raw []byte) string {
 		return ""
 	}
 	return hex.EncodeToString(raw)
+}
+
+func hasProcesses(ctx context.Context, conn *dbus.Conn, name string) (bool, error) {
+	var processes [][]any
+	err := begin(ctx, conn, managerPath, managerInterface+".GetUnitProcesses", name).end(&processes)
+	return len(processes) > 0, explain(name, err)
 }

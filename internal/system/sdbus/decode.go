@@ -1,4 +1,4 @@
-package systemd
+package sdbus
 
 import (
 	"math"
@@ -37,7 +37,7 @@ func decode(u property) Properties {
 		StopWith: slices.Concat(get[[]string](u, "RequiredBy"), get[[]string](u, "BoundBy"), get[[]string](u, "ConsistsOf")),
 		Accept:   get[bool](u, "Accept"), Where: get[string](u, "Where"), Parts: get[[]string](u, "ConsistsOf"),
 		WantedBy:     slices.Concat(get[[]string](u, "WantedBy"), get[[]string](u, "RequiredBy")),
-		before:       get[[]string](u, "Before"),
+		Before:       get[[]string](u, "Before"),
 		Invocation:   invocation(get[[]byte](u, "InvocationID")),
 		InactiveExit: nanoseconds(u("InactiveExitTimestamp")), InactiveEnter: nanoseconds(u("InactiveEnterTimestamp")),
 		ActiveEnter: nanoseconds(u("ActiveEnterTimestamp")),
@@ -51,13 +51,13 @@ func decode(u property) Properties {
 		EnvironmentFiles: environmentFiles(u("EnvironmentFiles")),
 		StartTimeout:     timeout(u, "TimeoutStartUSec"), StopTimeout: timeout(u, "TimeoutStopUSec"),
 
-		activeExit:   nanoseconds(u("ActiveExitTimestamp")),
-		restartDelay: time.Duration(nanoseconds(u("RestartUSec"))),
-		controlGroup: get[string](u, "ControlGroup"),
-		delegates:    get[bool](u, "Delegate"),
-		mayRestart:   !slices.Contains([]string{"", "no"}, get[string](u, "Restart")),
+		ActiveExit:   nanoseconds(u("ActiveExitTimestamp")),
+		RestartDelay: time.Duration(nanoseconds(u("RestartUSec"))),
+		ControlGroup: get[string](u, "ControlGroup"),
+		Delegates:    get[bool](u, "Delegate"),
+		MayRestart:   !slices.Contains([]string{"", "no"}, get[string](u, "Restart")),
 
-		isPersistent:   get[bool](u, "Persistent"),
+		IsPersistent:   get[bool](u, "Persistent"),
 		nextOnCalendar: nextOnCalendar(u("TimersCalendar")),
 	}
 }
@@ -152,4 +152,19 @@ func environmentFiles(v dbus.Variant) []EnvironmentFile {
 		}
 	}
 	return files
+}
+
+// nextOnCalendar returns the earliest time in the property TimersCalendar, or zero.
+func nextOnCalendar(timers dbus.Variant) (next int64) {
+	rows, _ := timers.Value().([][]any)
+	for _, row := range rows {
+		if len(row) != 3 {
+			continue
+		}
+		at := nanoseconds(dbus.MakeVariant(row[2]))
+		if at > 0 && (next == 0 || at < next) {
+			next = at
+		}
+	}
+	return next
 }

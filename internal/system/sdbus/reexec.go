@@ -1,4 +1,4 @@
-package systemd
+package sdbus
 
 import (
 	"context"
@@ -7,7 +7,6 @@ import (
 
 	"github.com/godbus/dbus/v5"
 
-	"gyrum.ai/engine/host"
 	"gyrum.ai/internal/record/fault"
 )
 
@@ -19,8 +18,8 @@ const (
 )
 
 // retry repeats a call while a manager that was reachable is away, for at most callTimeout. After that, calls fail at once until one succeeds.
-func retry[T any](ctx context.Context, b *Bus, call func() (T, error)) (T, error) {
-	for deadline := time.Now().Add(callTimeout); ; Sleep(ctx, retryPause) {
+func retry[T any](ctx context.Context, b *Client, call func() (T, error)) (T, error) {
+	for deadline := time.Now().Add(CallTimeout); ; Sleep(ctx, retryPause) {
 		result, err := call()
 		if err == nil {
 			b.away.Store(false)
@@ -35,61 +34,73 @@ func retry[T any](ctx context.Context, b *Bus, call func() (T, error)) (T, error
 }
 
 // queryBus runs a query with retries. Each attempt has callTimeout.
-func queryBus[T any](ctx context.Context, b *Bus, query func(context.Context, *dbus.Conn) (T, error)) (T, error) {
+func queryBus[T any](ctx context.Context, b *Client, query func(context.Context, *dbus.Conn) (T, error)) (T, error) {
 	return retry(ctx, b, func() (none T, err error) {
 		conn, err := b.queryConn()
 		if err != nil {
 			return none, err
 		}
-		ctx, cancel := context.WithTimeout(ctx, callTimeout)
+		ctx, cancel := context.WithTimeout(ctx, CallTimeout)
 		defer cancel()
 		return query(ctx, conn)
 	})
 }
 
 // queryByName validates a unit name and runs a query about that unit.
-func queryByName[T any](ctx context.Context, b *Bus, name string, query func(context.Context, *dbus.Conn, string) (T, error)) (none T, err error) {
-	if err := checkName(name); err != nil {
+func queryByName[T any](ctx context.Context, b *Client, name string, query func(context.Context, *dbus.Conn, string) (T, error)) (none T, err error) {
+	if err := CheckName(name); err != nil {
 		return none, err
 	}
 	return queryBus(ctx, b, func(ctx context.Context, conn *dbus.Conn) (T, error) { return query(ctx, conn, name) })
 }
 
 // Properties returns the properties of one unit.
-func (b *Bus) Properties(ctx context.Context, name string) (Properties, error) {
-	if isTemplate(name) && checkName(name) == nil {
+func (b *Client) Properties(ctx context.Context, name string) (Properties, error) {
+	if IsTemplate(name) && CheckName(name) == nil {
 		return template(name), nil
 	}
 	return queryByName(ctx, b, name, queryProperties)
 }
 
 // Activity returns the properties that change when a unit starts, stops or crashes.
-func (b *Bus) Activity(ctx context.Context, name string) (Properties, error) {
+func (b *Client) Activity(ctx context.Context, name string) (Properties, error) {
 	return queryByName(ctx, b, name, queryActivity)
 }
 
 // FileState returns the enable state of a unit file, in systemd's word for it.
-func (b *Bus) FileState(ctx context.Context, name string) (string, error) {
+func (b *Client) FileState(ctx context.Context, name string) (string, error) {
 	return queryByName(ctx, b, name, queryFileState)
 }
 
 // Loads returns when the manager read the unit files.
-func (b *Bus) Loads(ctx context.Context) (Loads, error) {
+func (b *Client) Loads(ctx context.Context) (Loads, error) {
 	return queryBus(ctx, b, queryLoads)
 }
 
 // Failed lists the failed units that match a shell pattern.
-func (b *Bus) Failed(ctx context.Context, pattern string) ([]string, error) {
+func (b *Client) Failed(ctx context.Context, pattern string) ([]string, error) {
+	return b.InState(ctx, "failed", pattern)
+}
+
+// InState lists the units that have a state and match a shell pattern.
+func (b *Client) InState(ctx context.Context, state, pattern string) ([]string, error) {
 	return queryBus(ctx, b, func(ctx context.Context, conn *dbus.Conn) ([]string, error) {
-		return queryInState(ctx, conn, "failed", pattern)
+		return queryInState(ctx, conn, state, pattern)
+	})
+}
+
+// HasProcesses reports whether anything runs in a unit's control group.
+func (b *Client) HasProcesses(ctx context.Context, name string) (bool, error) {
+	return queryBus(ctx, b, func(ctx context.Context, conn *dbus.Conn) (bool, error) {
+		return hasProcesses(ctx, conn, name)
 	})
 }
 
 // queuedJob is a job that the manager has accepted.
 type queuedJob struct {
-	bus  *Bus
+	bus  *Client
 	id   int
-	kind host.UnitJobKind
+	kind JobKind
 	unit string
 	// invocation is that of the unit before a restart.
 	invocation string
@@ -123,7 +134,7 @@ func (j *queuedJob) isGone(ctx context.Context) bool {
 	if err != nil {
 		return false
 	}
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	ctx, cancel := context.WithTimeout(ctx, CallTimeout)
 	defer cancel()
 	var path dbus.ObjectPath
 	return isError(begin(ctx, conn, managerPath, managerInterface+".GetJob", uint32(j.id)).end(&path), busName+".NoSuchJob")
@@ -131,11 +142,11 @@ func (j *queuedJob) isGone(ctx context.Context) bool {
 
 func (j *queuedJob) resultFrom(p Properties) string {
 	switch {
-	case j.kind == host.StopUnit && isDown(p):
+	case j.kind == StopJob && IsDown(p):
 		return "done"
-	case j.kind == host.StopUnit, j.invocation != "" && j.invocation == p.Invocation && p.Running():
+	case j.kind == StopJob, j.invocation != "" && j.invocation == p.Invocation && p.Running():
 		return "canceled"
-	case !p.Running(), j.kind == host.ReloadUnit && p.ReloadResult != "" && p.ReloadResult != "success":
+	case !p.Running(), j.kind == ReloadJob && p.ReloadResult != "" && p.ReloadResult != "success":
 		return "failed"
 	}
 	return "done"
@@ -145,4 +156,12 @@ func (j *queuedJob) resultFrom(p Properties) string {
 func isError(err error, name string) bool {
 	var e dbus.Error
 	return errors.As(err, &e) && e.Name == name
+}
+
+// Sleep returns after d or when the context ends.
+func Sleep(ctx context.Context, d time.Duration) {
+	select {
+	case <-ctx.Done():
+	case <-time.After(d):
+	}
 }

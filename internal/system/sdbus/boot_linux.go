@@ -1,4 +1,4 @@
-package systemd
+package sdbus
 
 import (
 	"time"
@@ -6,8 +6,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// bootTime returns the time from which the start times of processes count. /proc/uptime differs from it in an LXC container.
-func bootTime() (time.Time, bool) {
+// BootTime returns the time from which the start times of processes count. /proc/uptime differs from it in an LXC container.
+func BootTime() (time.Time, bool) {
 	var sinceBoot unix.Timespec
 	err := unix.ClockGettime(unix.CLOCK_BOOTTIME, &sinceBoot)
 	return time.Now().Add(-time.Duration(sinceBoot.Nano())), err == nil

@@ -1,0 +1,42 @@
+// Package keep changes a catalog so that it declares the manual edits of a host.
+package keep
+
+import (
+	"gyrum.ai/engine/catalog/internal/expand"
+	"gyrum.ai/engine/catalog/internal/manifest"
+	"gyrum.ai/engine/catalog/internal/tree"
+	"gyrum.ai/internal/drift"
+	"slices"
+)
+
+// Rendering is a catalog with what it declares for one host.
+type Rendering struct {
+	Dir *tree.Directory
+	// InCUE has the names of the roles that are written in CUE.
+	InCUE map[string]bool
+
+	// HostFile is the host's record, and Roles are its roles in their order.
+	HostFile  string
+	Roles     []Role
+	Resources []drift.Resource
+	// Values returns a role of the host with what expands it. The role is nil if it has no values.
+	Values func(role string) (*expand.Role, expand.Request)
+
+	// EachHost renders all hosts of the catalog. RolesOf returns the names of the roles of one.
+	EachHost func(visit func(name string, resources []drift.Resource, isValid bool))
+	RolesOf  func(host string) (roles []string, isKnown bool)
+
+	// With renders the same host with other contents in some files. Close releases its result.
+	With  func(files map[string][]byte) (*Rendering, error)
+	Close func()
+}
+
+// Role is a role of the host, under the name by which the host has it.
+type Role struct {
+	UsedAs string
+	*manifest.Role
+}
+
+func (p *Rendering) role(name string) Role {
+	return p.Roles[slices.IndexFunc(p.Roles, func(r Role) bool { return r.UsedAs == name })]
+}
