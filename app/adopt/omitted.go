@@ -13,12 +13,12 @@ import (
 
 	"gyrum.ai/app/discover"
 	"gyrum.ai/app/rehearse/hostscan"
-	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/internal/effect/backups"
 	"gyrum.ai/internal/format/mounttab"
 	"gyrum.ai/internal/format/passwd"
 	"gyrum.ai/internal/system/inventory"
 	"gyrum.ai/internal/util/subpath"
+	"gyrum.ai/internal/util/words"
 )
 
 // maxListed is the number of paths in one directory above which only the directory is listed.
@@ -117,7 +117,7 @@ func account(s *discover.Survey, found *hostscan.Inventory) []discover.Omission 
 		}
 	}
 	for tool, n := range rules {
-		add(findings.Count(n, "loaded "+tool+" rule"), discover.Unsupported, onlyFromFiles)
+		add(words.Count(n, "loaded "+tool+" rule"), discover.Unsupported, onlyFromFiles)
 	}
 	for _, u := range found.Unknown {
 		all = append(all, unread(u))

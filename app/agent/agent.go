@@ -10,9 +10,9 @@ import (
 	"strings"
 	"time"
 
-	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/status"
+	"gyrum.ai/internal/util/words"
 )
 
 const (
@@ -270,7 +270,7 @@ func (a *agent) enforce(ctx context.Context, now time.Time) (next time.Duration,
 	a.state.forgetOld(now)
 	if done := a.state.Changes(now); done+len(plan.Changes) > a.MaxChanges {
 		a.state.Stopped = fmt.Sprintf("%s within the last hour and %d more, such as %s, are over the limit of %d",
-			findings.Count(done, "change"), len(plan.Changes), plan.Changes[0], a.MaxChanges)
+			words.Count(done, "change"), len(plan.Changes), plan.Changes[0], a.MaxChanges)
 		a.say(Event{Text: "the agent has stopped applying: " + a.state.Stopped, Level: Failed})
 		a.remember()
 		return 0, nil

@@ -16,7 +16,6 @@ import (
 	"gyrum.ai/engine/undo"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/record/verdict"
-	"gyrum.ai/internal/system/docker"
 )
 
 // patchesImages reports whether the request updates container images. Unlike packages, the old ones are still there for an undo.
@@ -61,7 +60,7 @@ func (r *run) planImagesOfUndo(ctx context.Context, e *engine.Engine) error {
 
 	keepsService := false
 	if len(r.Down) == 0 && len(updated.Projects(items, nil)) > 0 { // the undo of an outage is harmless to data
-		now, err := docker.Local().Survey(ctx)
+		now, err := e.Judge().Containers().Docker.Survey(ctx)
 		if err != nil {
 			return err
 		}

@@ -16,6 +16,7 @@ import (
 	"gyrum.ai/app/change/changetest"
 	"gyrum.ai/app/ui/exit"
 	"gyrum.ai/engine"
+	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/plugin"
 	"gyrum.ai/internal/drift"
@@ -135,7 +136,7 @@ func (s *site) writeRecord() {
 }
 
 func (s *site) config() engine.Config {
-	return engine.Config{Catalog: s.catalog, Host: s.host, StateDir: s.state, Store: s.store}
+	return engine.Config{Catalog: s.catalog, Host: s.host, StateDir: s.state, Store: s.store, Endpoints: &host.Endpoints{}}
 }
 
 // change runs apply, undo or cleanup, and returns how many actions it executed. "refused" is an apply that must fail.

@@ -42,7 +42,8 @@ type Host struct {
 
 	sockets  host.Sockets
 	programs program.Runner
-	docker   docker.Reader
+	// Docker reads the containers. Its zero value finds none.
+	Docker   docker.Reader
 	foreign  []mounttab.Mount
 	reserved []string
 	// runDocker runs Docker's client and Compose. It is nil unless the host is this machine.
@@ -200,7 +201,7 @@ func Read(ctx context.Context, h Host) (*Machine, error) {
 
 // ThisHost returns the machine that the program runs on.
 func ThisHost() Host {
-	h := Host{Root: "/", sockets: system.Sockets(), programs: jail.Runner{}, docker: docker.Local(), Run: runOnThisHost}
+	h := Host{Root: "/", sockets: system.Sockets(), programs: jail.Runner{}, Docker: docker.Local(), Run: runOnThisHost}
 	h.runDocker = runDockerOnThisHost
 	if program, err := os.Executable(); err == nil {
 		h.Skip = append(h.Skip, program)

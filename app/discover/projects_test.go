@@ -38,7 +38,7 @@ func dockerHost(t *testing.T, more map[string]string, containers ...docker.Conta
 	if err := os.WriteFile(h.path("/var/lib/dpkg/status"), []byte(status), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	h.docker = dockertest.Start(t, containers...).Reader
+	h.Docker = dockertest.Start(t, containers...).Reader
 	return h
 }
 

@@ -22,7 +22,7 @@ var anonymousVolume = lazy.Regexp(`^[0-9a-f]{64}$`)
 
 // listContainers returns Docker's containers and their data. With an error, it still returns the volumes that are on the disk.
 func (h Host) listContainers(ctx context.Context) (inventory.Docker, error) {
-	state, failure := h.docker.Survey(ctx)
+	state, failure := h.Docker.Survey(ctx)
 	for i, c := range state.Containers {
 		if filepath.IsAbs(c.Compose.WorkingDir) {
 			state.Containers[i].Compose.WorkingDir = h.resolved(filepath.Clean(c.Compose.WorkingDir))

@@ -71,7 +71,7 @@ func TestAMountIsConfigurationOrData(t *testing.T) {
 		{"/etc/stacks/shop/data:/x", map[string]string{"/etc/stacks/shop/data/a.conf": "x"}, true},
 	} {
 		h := machine(t, c.files)
-		h.docker = dockertest.Start(t, withMounts(dockertest.Service("shop", "web"), c.mount)).Reader
+		h.Docker = dockertest.Start(t, withMounts(dockertest.Service("shop", "web"), c.mount)).Reader
 		var want []string
 		if source, _, _ := strings.Cut(c.mount, ":"); c.isData {
 			want = []string{source + ": mounted in shop-web-1"}
@@ -91,7 +91,7 @@ func TestVolumesAreListedByName(t *testing.T) {
 		t.Fatal(err)
 	}
 	daemon := dockertest.Start(t, withMounts(dockertest.Service("shop", "db"), "shop_db:/db"), withMounts(dockertest.Plain("cache"), used+":/data", "/srv/empty:/x"))
-	h.docker = daemon.Reader
+	h.Docker = daemon.Reader
 	want := []string{
 		"/srv/empty: mounted in cache",
 		"/var/lib/docker/volumes: the anonymous volumes of no known container",
@@ -112,7 +112,7 @@ func TestVolumesAreListedByName(t *testing.T) {
 
 func TestVolumesInAnotherDataRoot(t *testing.T) {
 	h := machine(t, map[string]string{"/etc/docker/daemon.json": `{"data-root": "/mnt/docker/"}`, "/mnt/docker/volumes/old/_data/a": ""})
-	h.docker = dockertest.Start(t).Reader
+	h.Docker = dockertest.Start(t).Reader
 	if got := dataOf(t, h); !slices.Equal(got, []string{"/mnt/docker/volumes/old/_data: the volume old, which no container uses"}) {
 		t.Errorf("the data is %q", got)
 	}

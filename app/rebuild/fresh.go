@@ -20,9 +20,9 @@ import (
 	"gyrum.ai/app/change"
 	"gyrum.ai/app/rehearse"
 	"gyrum.ai/engine"
-	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/system/own"
+	"gyrum.ai/internal/util/words"
 )
 
 // Where the fresh system has this program, the catalog and the compiled plugins.
@@ -293,7 +293,7 @@ func (r *run) secondApply(s *Step) error {
 	}
 	if len(changed) > 0 {
 		s.Exit = drift.ExitDrift
-		return fmt.Errorf("it changed %s again: %s", findings.Count(len(changed), "resource"), strings.Join(changed, ", "))
+		return fmt.Errorf("it changed %s again: %s", words.Count(len(changed), "resource"), strings.Join(changed, ", "))
 	}
 	return nil
 }

@@ -10,8 +10,8 @@ import (
 
 	"gyrum.ai/app/rehearse/watched"
 	"gyrum.ai/app/ui/text"
-	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/util/words"
 )
 
 // Print writes the report as text. With o.Quiet, it has only the failed steps and the summary.
@@ -38,8 +38,8 @@ func (r *Report) Print(w io.Writer, style text.Style, o text.Options) {
 	if r.Result == Failed {
 		summary = fmt.Sprintf("not rebuilt: the step %q failed", r.FailedStep)
 	} else if r.Result == Partial {
-		gaps := []string{fmt.Sprint(len(r.Skipped), " skipped or failing"), fmt.Sprint(len(r.NotShown)-len(r.Skipped), " not verified"), findings.Count(len(r.StandIns), "stand-in"),
-			findings.Count(len(r.LocalSecrets), "secret") + " outside the catalog"}
+		gaps := []string{fmt.Sprint(len(r.Skipped), " skipped or failing"), fmt.Sprint(len(r.NotShown)-len(r.Skipped), " not verified"), words.Count(len(r.StandIns), "stand-in"),
+			words.Count(len(r.LocalSecrets), "secret") + " outside the catalog"}
 		summary = "rebuilt in part: " + strings.Join(slices.DeleteFunc(gaps, func(gap string) bool { return strings.HasPrefix(gap, "0 ") }), ", ")
 	}
 	fmt.Fprintf(w, "%s, host %s, %s\n", summary, text.Clean(r.Host), text.Duration(total))
@@ -102,9 +102,9 @@ func (r *Report) detail(s *Step) string {
 	case s.isEmpty:
 		return "no unit declares one"
 	case s.Executed != nil:
-		return findings.Count(len(s.applied()), "action")
+		return words.Count(len(s.applied()), "action")
 	case s.After != nil:
-		return findings.Count(s.After.Stats.ResourcesChecked, "resource")
+		return words.Count(s.After.Stats.ResourcesChecked, "resource")
 	}
 	return ""
 }

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"gyrum.ai/app/ui/text"
-	"gyrum.ai/engine/catalog/findings"
+	"gyrum.ai/internal/util/words"
 )
 
 // DecisionKind is a class of decisions.
@@ -93,7 +93,7 @@ func (r *UpgradeReport) Print(w io.Writer, style text.Style, o text.Options) {
 	}
 	summary := "nothing needs a decision"
 	if len(r.Decisions) > 0 {
-		summary = findings.Count(len(r.Decisions), "decision") + " to make"
+		summary = words.Count(len(r.Decisions), "decision") + " to make"
 	}
 	fmt.Fprintf(w, "%s to %s: %s, host %s, %s\n", text.Clean(r.From), r.To, summary, text.Clean(r.Host), text.Duration(r.Duration))
 }

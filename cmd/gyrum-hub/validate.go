@@ -18,6 +18,7 @@ import (
 	"gyrum.ai/app/protocol/signature"
 	"gyrum.ai/app/protocol/view"
 	"gyrum.ai/engine/catalog"
+	"gyrum.ai/internal/util/words"
 )
 
 // at prefixes an error with the file, line and key of a setting. A missing key has the line of its parent. It returns nil for nil.
@@ -121,7 +122,7 @@ func (v *validation) people() {
 		if _, err := signature.ParseSigners([]byte("name " + p.Key)); err != nil {
 			v.add(fmt.Errorf("is not a usable SSH public key: %s", strings.TrimPrefix(err.Error(), "line 1: ")), "people", index, "key")
 		}
-		v.require(catalog.OneLine(p.Name) == p.Name, "must be printable text on one line", "people", index, "name")
+		v.require(words.Printable(p.Name) == p.Name, "must be printable text on one line", "people", index, "name")
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"gyrum.ai/app/discover"
 	"gyrum.ai/app/discover/role"
 	"gyrum.ai/engine/catalog"
+	"gyrum.ai/internal/util/words"
 )
 
 // adoptAnsible writes the manifests for a playbook or a role, and validates them.
@@ -39,7 +40,7 @@ func (p *program) adoptAnsible(path string) error {
 		names = append(names, r.Name)
 		file := "host-roles/" + r.Name + ".yaml"
 		open := strings.Count(string(r.YAML()), "# Not converted")
-		fmt.Fprintf(p.out, "wrote %s: %s converted, %s left as comments\n", file, plural(r.Declared(), "resource"), plural(open, "task"))
+		fmt.Fprintf(p.out, "wrote %s: %s converted, %s left as comments\n", file, words.Count(r.Declared(), "resource"), words.Count(open, "task"))
 	}
 	if len(names) == 0 {
 		return fmt.Errorf("nothing was written: %w", exists)
@@ -56,7 +57,7 @@ func (p *program) adoptAnsible(path string) error {
 		return !slices.ContainsFunc(names, func(name string) bool { return f.Pos.File == "host-roles/"+name+".yaml" })
 	})
 	if n := p.printFindings(wrong); n > 0 {
-		return fmt.Errorf("the new manifests have %s; correct them before you use the roles", plural(n, "error"))
+		return fmt.Errorf("the new manifests have %s; correct them before you use the roles", words.Count(n, "error"))
 	}
 	fmt.Fprintln(p.out, "next: add the roles, in this order, to the record of a host that Ansible has set up; gyrum ssh check then shows what differs")
 	return nil

@@ -15,6 +15,7 @@ import (
 	"gyrum.ai/app/ui/text"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/util/words"
 )
 
 // ansibleFlags are --run and the flags that it passes to Ansible.
@@ -136,7 +137,7 @@ func printMigration(out io.Writer, both string, written *adopt.Result, m *ansibl
 	if len(failures) > 0 { // most differences only follow from what the apply has held back
 		list("failed in the second copy", failures)
 		fmt.Fprintf(out, "\ndifferent: the apply failed and left %s, %d not converted\n",
-			plural(len(m.Differences), "difference"), len(m.NotConverted))
+			words.Count(len(m.Differences), "difference"), len(m.NotConverted))
 		return
 	}
 
@@ -145,5 +146,5 @@ func printMigration(out io.Writer, both string, written *adopt.Result, m *ansibl
 		fmt.Fprintln(out, "\nequivalent: "+both+" give the same files, packages, accounts and units")
 		return
 	}
-	fmt.Fprintf(out, "\ndifferent: %s, %d not converted\n", plural(len(m.Differences), "difference"), len(m.NotConverted))
+	fmt.Fprintf(out, "\ndifferent: %s, %d not converted\n", words.Count(len(m.Differences), "difference"), len(m.NotConverted))
 }

@@ -15,6 +15,7 @@ import (
 	"gyrum.ai/engine/catalog/compare"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/util/advice"
+	"gyrum.ai/internal/util/words"
 )
 
 const formatMarkdown = "markdown"
@@ -72,7 +73,7 @@ func (p *program) diffCatalog(versions []string, format string) error {
 	switch {
 	case len(result.Invalid) > 0:
 		return fmt.Errorf("%s left out, because a catalog has errors for them: %s; gyrum lint lists the errors",
-			plural(len(result.Invalid), "host"), someHosts(result.Invalid))
+			words.Count(len(result.Invalid), "host"), someHosts(result.Invalid))
 	case len(result.Groups) > 0:
 		return exit.With(drift.ExitDrift, nil)
 	}
@@ -89,7 +90,7 @@ func textChanges(r compare.Result) string {
 	var b strings.Builder
 	fmt.Fprintln(&b, summaryOfChanges(r))
 	for _, g := range printedGroups(r) {
-		fmt.Fprintf(&b, "\n%s: %s\n", plural(len(g[0].hosts), "host"), someHosts(g[0].hosts))
+		fmt.Fprintf(&b, "\n%s: %s\n", words.Count(len(g[0].hosts), "host"), someHosts(g[0].hosts))
 		for _, c := range g {
 			fmt.Fprintf(&b, "  %s %s", marks[c.Change.Change], text.Clean(c.ID))
 			if c.Role != "" {
@@ -114,7 +115,7 @@ func summaryOfChanges(r compare.Result) string {
 			hosts[h] = true
 		}
 	}
-	return fmt.Sprintf("%s changed, %d the same", plural(len(hosts), "host"), r.Same)
+	return fmt.Sprintf("%s changed, %d the same", words.Count(len(hosts), "host"), r.Same)
 }
 
 // changedFields describes the fields of a change in one line.
@@ -142,7 +143,7 @@ func markdownChanges(r compare.Result) string {
 	for _, g := range printedGroups(r) {
 		hosts := g[0].hosts
 		fmt.Fprintf(&b, "\n<details open><summary>%s: %s</summary>\n\n```diff\n",
-			plural(len(hosts), "host"), someHosts(hosts))
+			words.Count(len(hosts), "host"), someHosts(hosts))
 		for _, c := range g {
 			sign := marks[c.Change.Change]
 			if c.Change.Change == compare.Changed {

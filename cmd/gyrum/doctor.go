@@ -87,7 +87,7 @@ func (p *program) examine(cmd *cobra.Command) []doctor.Finding {
 			return withProblems(found, checkForProblems(cmd.Context(), p.config()))
 		}
 	}
-	found := doctor.Examine(cmd.Context(), doctor.Machine{StateDir: p.flags.stateDir, Now: time.Now(), Hide: local.Secrets().Hide})
+	found := examineUndeclared(cmd.Context(), p.flags.stateDir)
 	return append(found, doctor.Finding{Kind: "catalog", What: "the catalog cannot be used, so managed files and secrets were not examined: " + err.Error(),
 		Next: "gyrum lint"})
 }
@@ -154,4 +154,10 @@ func withContainerLogs(ctx context.Context, e *engine.Engine, found []doctor.Fin
 		}
 	}
 	return found
+}
+
+// examineUndeclared examines this machine without a catalog.
+func examineUndeclared(ctx context.Context, stateDir string) []doctor.Finding {
+	m := doctor.Machine{StateDir: stateDir, Endpoints: endpoints, Now: time.Now(), Hide: local.Secrets().Hide}
+	return doctor.Examine(ctx, m)
 }

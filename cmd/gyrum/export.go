@@ -11,6 +11,7 @@ import (
 	"gyrum.ai/app/ui/text"
 	"gyrum.ai/engine/catalog/evaluate"
 	"gyrum.ai/engine/catalog/owntype"
+	"gyrum.ai/internal/util/words"
 )
 
 func newPluginExportCmd(p *program) *cobra.Command {
@@ -49,7 +50,7 @@ Exit codes: 0 written or up to date, 1 --check found a file out of date.`,
 			case isMixed:
 				p.say(mixed)
 			case check && len(changed) > 0:
-				return fmt.Errorf("%s out of date: run gyrum plugin export", plural(len(changed), "file"))
+				return fmt.Errorf("%s out of date: run gyrum plugin export", words.Count(len(changed), "file"))
 			case len(changed) == 0:
 				p.say("the exported files are up to date")
 			}

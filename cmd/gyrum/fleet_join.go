@@ -16,6 +16,7 @@ import (
 	"gyrum.ai/app/protocol/invite"
 	"gyrum.ai/app/protocol/view"
 	"gyrum.ai/engine/catalog"
+	"gyrum.ai/internal/util/words"
 )
 
 func newFleetInviteCmd(p *program, f *fleetFlags) *cobra.Command {
@@ -79,7 +80,7 @@ Alternatively, run gyrum join https://HUB:PORT on the host, and pass the code th
 				}
 				fmt.Fprintln(p.out, "gyrum join "+i.String())
 				if i.Pool != "" {
-					p.say("run this as root on up to %s before %s", plural(o.count, "machine"), i.Until.Local().Format(time.DateTime))
+					p.say("run this as root on up to %s before %s", words.Count(o.count, "machine"), i.Until.Local().Format(time.DateTime))
 					return nil
 				}
 				p.say("run this as root on %s before %s; it works once", args[0], i.Until.Local().Format(time.DateTime))

@@ -21,6 +21,7 @@ import (
 	"gyrum.ai/app/ui/text"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/util/words"
 )
 
 func newFleetUndoCmd(p *program, f *fleetFlags) *cobra.Command {
@@ -133,6 +134,6 @@ func (p *program) undoToo(ctx context.Context, c *operator.Client, key string, r
 	}
 	fmt.Fprint(p.out, p.style().UndoPlans(plans))
 	p.showWithdrawals(undone, v)
-	fmt.Fprintf(p.out, "\nUndo of %s on %s, signed by %s: %s\n", r.Text.Undo, plural(len(hosts), "host"), strings.Join(r.People, ", "), r.Text.Why)
+	fmt.Fprintf(p.out, "\nUndo of %s on %s, signed by %s: %s\n", r.Text.Undo, words.Count(len(hosts), "host"), strings.Join(r.People, ", "), r.Text.Why)
 	return p.signApproval(ctx, c, key, r.Text, a)
 }

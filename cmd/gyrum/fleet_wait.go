@@ -16,6 +16,7 @@ import (
 	"gyrum.ai/app/ui/exit"
 	"gyrum.ai/app/ui/text"
 	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/util/words"
 )
 
 // waitGrace is how long --wait bears with a hub that does not answer, and with hosts that are still busy when the rollout has ended.
@@ -35,7 +36,7 @@ func (p *program) follow(ctx context.Context, c fleetplan.Hub, id string) error 
 		case !r.Record.Ended():
 			deadline = time.Now().Add(waitGrace)
 			line = fmt.Sprintf("%s, wave %d of %d: %d of %s changed, %d soaking", r.Record.State, r.Record.Wave+1, len(r.Text.Waves)+1,
-				r.Changed(), plural(len(r.Progress), "host"), r.Unverified())
+				r.Changed(), words.Count(len(r.Progress), "host"), r.Unverified())
 			line = strings.TrimSuffix(line+"; "+text.HeldUp(r), "; ")
 		case late || !stillBusy(r):
 			fmt.Fprint(p.out, p.style().Rollouts([]view.Rollout{*r}, time.Now()))

@@ -19,6 +19,7 @@ import (
 	"gyrum.ai/internal/record/rundiff"
 	"gyrum.ai/internal/system/fsys"
 	"gyrum.ai/internal/util/lazy"
+	"gyrum.ai/internal/util/words"
 )
 
 // recentRuns is the default number of runs that history lists.
@@ -146,9 +147,9 @@ Exit codes: 0 the journal is complete, 1 it is damaged or does not contain the a
 				for _, d := range v.Damage {
 					fmt.Fprintln(p.out, text.Clean(d.String()))
 				}
-				fmt.Fprintf(p.out, "%s, %s in the chain", plural(v.Records, "record"), plural(v.Runs, "run"))
+				fmt.Fprintf(p.out, "%s, %s in the chain", words.Count(v.Records, "record"), words.Count(v.Runs, "run"))
 				if v.Removed > 0 {
-					fmt.Fprintf(p.out, ", %s removed by retention", plural(v.Removed, "run"))
+					fmt.Fprintf(p.out, ", %s removed by retention", words.Count(v.Removed, "run"))
 				}
 				fmt.Fprintln(p.out)
 				if v.Head != "" {
@@ -157,7 +158,7 @@ Exit codes: 0 the journal is complete, 1 it is damaged or does not contain the a
 			})
 			switch {
 			case len(v.Damage) > 0:
-				return fmt.Errorf("the journal is damaged: %s", plural(len(v.Damage), "place"))
+				return fmt.Errorf("the journal is damaged: %s", words.Count(len(v.Damage), "place"))
 			case anchor != "" && !v.Anchored:
 				return fmt.Errorf("the anchor %s is not in the chain: records were removed or replaced", anchor)
 			}
@@ -204,7 +205,7 @@ func newHistoryPruneCmd(p *program) *cobra.Command {
 			defer release()
 			removed, err := journal.Prune(fsys.System("/"), dir, keep, time.Now())
 			p.print(map[string]any{"removed": append([]string{}, removed...)}, func() {
-				fmt.Fprintf(p.out, "removed %s\n", plural(len(removed), "run"))
+				fmt.Fprintf(p.out, "removed %s\n", words.Count(len(removed), "run"))
 			})
 			return errors.Join(err, rundiff.Prune(dir))
 		},

@@ -16,6 +16,7 @@ import (
 	"gyrum.ai/engine/catalog/evaluate"
 	"gyrum.ai/engine/catalog/owntype"
 	"gyrum.ai/internal/util/tool"
+	"gyrum.ai/internal/util/words"
 )
 
 func newInitCmd(p *program) *cobra.Command {
@@ -98,7 +99,7 @@ func (p *program) initCatalog(dir string) error {
 			"catalog, use gyrum init --update", dir, err)
 	case err != nil && result != nil && len(result.Written) > 0:
 		return fmt.Errorf("%s: %w; %s already written (%s). Fix the problem and run the same command again to complete the catalog",
-			dir, err, plural(len(result.Written), "file"), strings.Join(result.Written, ", "))
+			dir, err, words.Count(len(result.Written), "file"), strings.Join(result.Written, ", "))
 	case err != nil:
 		return err
 	case p.flags.format.value == formatJSON:
@@ -120,7 +121,7 @@ func (p *program) initCatalog(dir string) error {
 		fmt.Fprintf(p.out, "%s is already a complete catalog; nothing was written\n", text.Clean(dir))
 		return nil
 	}
-	fmt.Fprintf(p.out, "created a catalog in %s: %s written\n", text.Clean(dir), plural(len(result.Written), "file"))
+	fmt.Fprintf(p.out, "created a catalog in %s: %s written\n", text.Clean(dir), words.Count(len(result.Written), "file"))
 	in := ""
 	if dir != "." {
 		in = " --catalog " + tool.ShellQuote(dir)

@@ -17,6 +17,7 @@ import (
 	"gyrum.ai/engine/catalog/evaluate"
 	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/engine/catalog/lint"
+	"gyrum.ai/internal/util/words"
 )
 
 func newLintCmd(p *program) *cobra.Command {
@@ -98,7 +99,7 @@ func (p *program) lint(c *engine.Catalog, fix bool, o lint.Options, format strin
 	isAdvice := func(f catalog.Finding) bool { return slices.Contains(advice, f.Rule) }
 	found = slices.DeleteFunc(found, isAdvice)
 	if n := len(found); n > 0 {
-		return fmt.Errorf("%s in the catalog %s", plural(n, "finding"), p.flags.catalog)
+		return fmt.Errorf("%s in the catalog %s", words.Count(n, "finding"), p.flags.catalog)
 	}
 	return nil
 }

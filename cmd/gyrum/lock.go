@@ -9,6 +9,7 @@ import (
 	"gyrum.ai/app/author/typeset"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/plugin/lock"
+	"gyrum.ai/internal/util/words"
 )
 
 func newLockCmd(p *program) *cobra.Command {
@@ -84,6 +85,6 @@ func (p *program) lock(o typeset.LockRequest) error {
 	if set.Own.LockError != nil {
 		p.say("the previous %s could not be read (%v); repeat --key and --exact if it had them", lock.Name, set.Own.LockError)
 	}
-	p.say("wrote %s: %s", file, plural(len(written.Plugins), "plugin"))
+	p.say("wrote %s: %s", file, words.Count(len(written.Plugins), "plugin"))
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"gyrum.ai/app/ui/reference"
+	"gyrum.ai/internal/util/words"
 )
 
 // newManCmd returns a command for packagers and for the Makefile. The help does not list it.
@@ -27,7 +28,7 @@ func newManCmd(p *program) *cobra.Command {
 					return err
 				}
 			}
-			p.say("wrote %s into %s", plural(len(pages), "page"), args[0])
+			p.say("wrote %s into %s", words.Count(len(pages), "page"), args[0])
 			return nil
 		},
 	}

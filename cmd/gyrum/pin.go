@@ -10,6 +10,7 @@ import (
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/catalog/findings"
+	"gyrum.ai/internal/util/words"
 )
 
 func newPinCmd(p *program) *cobra.Command {
@@ -86,21 +87,21 @@ func (p *program) printPins(result *catalog.PinResult, o catalog.PinOptions) err
 	}
 	switch {
 	case changed > 0 && !o.Check:
-		p.say("wrote %s", plural(changed, "pin"))
+		p.say("wrote %s", words.Count(changed, "pin"))
 	case o.Update:
-		p.say("%s still current", plural(result.Unchanged, "pin"))
+		p.say("%s still current", words.Count(result.Unchanged, "pin"))
 	case failed+changed+len(result.Findings) == 0:
-		p.say("found %s and none is missing; --update resolves them again", plural(result.Unchanged, "pin"))
+		p.say("found %s and none is missing; --update resolves them again", words.Count(result.Unchanged, "pin"))
 	}
 	switch {
 	case failed > 0 && o.Check:
-		return fmt.Errorf("%s cannot stay as written", plural(failed, "pin"))
+		return fmt.Errorf("%s cannot stay as written", words.Count(failed, "pin"))
 	case failed > 0:
-		return fmt.Errorf("%s could not be written", plural(failed, "pin"))
+		return fmt.Errorf("%s could not be written", words.Count(failed, "pin"))
 	case len(result.Findings) > 0:
-		return fmt.Errorf("%s kept parts of the catalog from being pinned", plural(len(result.Findings), "error"))
+		return fmt.Errorf("%s kept parts of the catalog from being pinned", words.Count(len(result.Findings), "error"))
 	case changed > 0 && o.Check:
-		return fmt.Errorf("%s would change; run the command without --check", plural(changed, "pin"))
+		return fmt.Errorf("%s would change; run the command without --check", words.Count(changed, "pin"))
 	}
 	return nil
 }

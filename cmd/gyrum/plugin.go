@@ -12,6 +12,7 @@ import (
 	"gyrum.ai/app/author/typeset"
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/plugin"
+	"gyrum.ai/internal/util/words"
 )
 
 func newPluginCmd(p *program) *cobra.Command {
@@ -185,9 +186,9 @@ func newPluginPrimeCmd(p *program) *cobra.Command {
 				fmt.Fprintf(p.err, "gyrum: %s: %s\n", file, failed[file])
 			}
 			if len(failed) > 0 {
-				return fmt.Errorf("%s could not be compiled", plural(len(failed), "module"))
+				return fmt.Errorf("%s could not be compiled", words.Count(len(failed), "module"))
 			}
-			p.say("compiled %s into %s", plural(len(store.Loaded()), "module"), store.Cache())
+			p.say("compiled %s into %s", words.Count(len(store.Loaded()), "module"), store.Cache())
 			return nil
 		},
 	}

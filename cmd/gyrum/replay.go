@@ -14,6 +14,7 @@ import (
 	"gyrum.ai/app/ui/exit"
 	"gyrum.ai/app/ui/text"
 	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/util/words"
 )
 
 func newReplayCmd(p *program) *cobra.Command {
@@ -73,8 +74,8 @@ func (p *program) replay(ctx context.Context, against string, files []string) er
 	bar.Close()
 	p.print(all, func() {
 		p.printForecasts(all)
-		p.say("%s: %d would change, %d would not, %s", plural(len(all), "host"), changed, len(all)-changed-failed,
-			plural(failed, "error"))
+		p.say("%s: %d would change, %d would not, %s", words.Count(len(all), "host"), changed, len(all)-changed-failed,
+			words.Count(failed, "error"))
 	})
 	switch {
 	case failed > 0:

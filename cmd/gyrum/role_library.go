@@ -17,6 +17,7 @@ import (
 	"gyrum.ai/app/ui/text"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/util/words"
 )
 
 func newRoleListCmd(p *program) *cobra.Command {
@@ -99,7 +100,7 @@ them. add overwrites no file. Commit role-library.json, by which role update rec
 					record := catalog.Locate(root.FS(), "hosts/"+p.flags.host+".yaml")
 					next = "set the values in " + record + " under values"
 				}
-				p.say("%s written; next, %s", plural(len(written), "file"), next)
+				p.say("%s written; next, %s", words.Count(len(written), "file"), next)
 			})
 			if slices.Contains(roleNames(roles), catalog.NotifyRole) {
 				return p.turnOnAlerts(root)

@@ -19,11 +19,14 @@ import (
 	"golang.org/x/sys/unix"
 
 	"gyrum.ai/app/author/tapes"
+	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/plugin"
 	"gyrum.ai/internal/util/poll"
 )
 
 func TestMain(m *testing.M) {
+	endpoints = host.Endpoints{} // the developer's containers and name servers are not under test
+
 	plugin.ServeModule()
 	tapes.Serve()
 	testscript.Main(m, map[string]func(){"gyrum": main, "onterminal": onTerminal, "crash": crash})

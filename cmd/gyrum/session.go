@@ -15,19 +15,23 @@ import (
 	"gyrum.ai/app/change"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/catalog"
-	"gyrum.ai/engine/catalog/findings"
+	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/engine/plugin"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/system/confine"
+	"gyrum.ai/internal/util/words"
 	"gyrum.ai/plugins"
 )
+
+// endpoints are the Docker daemon and the name servers that this program asks.
+var endpoints = host.LocalEndpoints()
 
 // config returns the configuration of the engine from the common flags.
 func (p *program) config() engine.Config {
 	return engine.Config{Catalog: p.flags.catalog, Host: p.flags.host, StateDir: p.flags.stateDir, CacheDir: p.cacheDir(),
 		Plugins: plugins.Modules(), Log: p.log, Decrypted: p.decrypted, Image: p.flags.image, OwnRole: p.ownRole, Release: p.release,
-		Unconfirmed: p.unconfirmed, KeepDropped: !p.caller.mayPrune(p)}
+		Unconfirmed: p.unconfirmed, KeepDropped: !p.caller.mayPrune(p), Endpoints: &endpoints}
 }
 
 // configAsDeclared is config for a command that is about what the catalog declares, and not about a plan.
@@ -190,7 +194,7 @@ func (p *program) printTimings(e *engine.Engine, report *drift.Report) {
 	for _, typ := range slices.Sorted(maps.Keys(usage)) {
 		for _, capability := range slices.Sorted(maps.Keys(usage[typ])) {
 			q := usage[typ][capability]
-			row(q.Time, fmt.Sprintf("%s: %s, %s", typ, capability, findings.Count(q.Count, "call")))
+			row(q.Time, fmt.Sprintf("%s: %s, %s", typ, capability, words.Count(q.Count, "call")))
 		}
 	}
 	if loaded := e.Plugins().Loaded(); len(loaded) > 0 {

@@ -242,7 +242,7 @@ func serveScheduledDoctor(ctx context.Context, p *program, args []string) error 
 		e, err = p.openScheduled(ctx, c)
 	}
 	if err != nil {
-		found := doctor.Examine(ctx, doctor.Machine{StateDir: args[0], Now: time.Now(), Hide: local.Secrets().Hide})
+		found := examineUndeclared(ctx, args[0])
 		unexamined := schedule.Unexamined("doctor could not examine the declared services and files: " + err.Error())
 		return json.NewEncoder(p.out.f).Encode(append(found, unexamined))
 	}

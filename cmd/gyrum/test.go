@@ -12,6 +12,7 @@ import (
 	"gyrum.ai/app/author/tapes"
 	"gyrum.ai/app/ui/text"
 	"gyrum.ai/engine/catalog/catalogtest"
+	"gyrum.ai/internal/util/words"
 )
 
 func newTestCmd(p *program) *cobra.Command {
@@ -100,7 +101,7 @@ func (p *program) test(ctx context.Context, names []string, update bool) error {
 	bar.Close()
 	p.print(all, func() { p.printVerdicts(all, failed) })
 	if failed > 0 {
-		return fmt.Errorf("%d of %s failed", failed, plural(len(all), "case"))
+		return fmt.Errorf("%d of %s failed", failed, words.Count(len(all), "case"))
 	}
 	return nil
 }
@@ -128,5 +129,5 @@ func (p *program) printVerdicts(all []tapes.CaseResult, failed int) {
 			fmt.Fprintf(p.out, "  %s\n", text.Clean(strings.TrimSpace(v.Error)))
 		}
 	}
-	fmt.Fprintf(p.out, "%d of %s passed\n", len(all)-failed, plural(len(all), "case"))
+	fmt.Fprintf(p.out, "%d of %s passed\n", len(all)-failed, words.Count(len(all), "case"))
 }

@@ -17,6 +17,7 @@ import (
 	"gyrum.ai/engine/catalog/owntype"
 	"gyrum.ai/engine/plugin"
 	"gyrum.ai/engine/plugin/conformance"
+	"gyrum.ai/internal/util/words"
 	"gyrum.ai/plugins"
 )
 
@@ -108,7 +109,7 @@ func (p *program) printTestResults(all []plugintest.Result) {
 	st := p.style()
 	for _, r := range all {
 		fmt.Fprintf(p.out, "%s\n", st.Bold(r.Type))
-		cases := conformance.Outcome{Rule: plural(r.Cases, "case") + " with the modules", Passed: len(r.Wrong) == 0, Problems: r.Wrong}
+		cases := conformance.Outcome{Rule: words.Count(r.Cases, "case") + " with the modules", Passed: len(r.Wrong) == 0, Problems: r.Wrong}
 		for _, rule := range append([]conformance.Outcome{cases}, r.Rules...) {
 			word := "pass"
 			if !rule.Passed {

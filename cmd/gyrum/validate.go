@@ -8,6 +8,7 @@ import (
 
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/catalog/findings"
+	"gyrum.ai/internal/util/words"
 )
 
 func newValidateCmd(p *program) *cobra.Command {
@@ -33,10 +34,10 @@ Exit codes: 0 valid, 1 errors found.`,
 				return err
 			}
 			if n := countErrors(found); n > 0 {
-				return fmt.Errorf("%s in the catalog %s", plural(n, "error"), p.flags.catalog)
+				return fmt.Errorf("%s in the catalog %s", words.Count(n, "error"), p.flags.catalog)
 			}
 			if format.value == formatText && !p.flags.quiet {
-				fmt.Fprintf(p.out, "valid: %s, %s\n", plural(len(c.HostNames()), "host"), plural(len(c.RoleNames()), "role"))
+				fmt.Fprintf(p.out, "valid: %s, %s\n", words.Count(len(c.HostNames()), "host"), words.Count(len(c.RoleNames()), "role"))
 			}
 			return nil
 		}),
@@ -45,5 +46,3 @@ Exit codes: 0 valid, 1 errors found.`,
 	completeFlag(cmd, "output", cobra.FixedCompletions(format.of, cobra.ShellCompDirectiveNoFileComp))
 	return cmd
 }
-
-func plural(n int, noun string) string { return findings.Count(n, noun) }

@@ -10,6 +10,7 @@ import (
 
 	"gyrum.ai/app/author/typeset"
 	"gyrum.ai/engine/plugin"
+	"gyrum.ai/internal/util/words"
 )
 
 func newPluginVerifyCmd(p *program) *cobra.Command {
@@ -53,7 +54,7 @@ func (p *program) verify(set *typeset.Set, types []string) error {
 		}
 	})
 	if bad > 0 {
-		return errors.New(plural(bad, "type") + " cannot be used")
+		return errors.New(words.Count(bad, "type") + " cannot be used")
 	}
 	return nil
 }

@@ -14,8 +14,8 @@ import (
 	"gyrum.ai/engine/catalog/internal/manifest"
 	"gyrum.ai/engine/catalog/internal/tree"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/manifest/schema"
 	"gyrum.ai/internal/system/git"
+	"gyrum.ai/internal/util/words"
 )
 
 // usedFiles returns the files that a host's plan depends on, including files that may be missing.
@@ -69,7 +69,7 @@ func releasedCommit(dir string) *Commit {
 	if err != nil || wrong != nil || len(raw) == 0 {
 		return &Commit{}
 	}
-	return &Commit{ID: schema.OneLine(strings.TrimSpace(string(raw))), Fetched: info.ModTime().UTC().Truncate(time.Second), released: true}
+	return &Commit{ID: words.Printable(strings.TrimSpace(string(raw))), Fetched: info.ModTime().UTC().Truncate(time.Second), released: true}
 }
 
 // Commit returns the commit that is checked out. It runs git, which takes a few milliseconds, so call it in parallel

@@ -5,8 +5,8 @@ import (
 	"gyrum.ai/engine/catalog/internal/expand"
 	"gyrum.ai/engine/catalog/internal/keep"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/manifest/schema"
 	"gyrum.ai/internal/record/manualedit"
+	"gyrum.ai/internal/util/words"
 )
 
 // Keep returns the patch of the catalog that declares the manual edits of a host; see keep.Patch.
@@ -72,7 +72,7 @@ func (c *Catalog) renderingWith(host string, files map[string][]byte) (*keep.Ren
 	plan, found := draft.Host(host)
 	if plan == nil {
 		draft.Close()
-		return nil, fmt.Errorf("the catalog would be invalid: %s", schema.OneLine(found[0].String()))
+		return nil, fmt.Errorf("the catalog would be invalid: %s", words.Printable(found[0].String()))
 	}
 	return draft.rendering(host, plan), nil
 }

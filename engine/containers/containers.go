@@ -12,9 +12,9 @@ import (
 	"slices"
 	"time"
 
-	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/internal/record/verdict"
 	"gyrum.ai/internal/system/docker"
+	"gyrum.ai/internal/util/words"
 )
 
 // Host is a host's daemon with what the catalog declares about it.
@@ -198,7 +198,7 @@ func (x Examination) Problems() (found []Problem) {
 func (s Service) problem(now time.Time) (verdict.Kind, string) {
 	switch {
 	case s.Condition == docker.Loops:
-		return verdict.CrashLoop, " does not stay up; Docker has restarted it " + findings.Count(s.Restarts, "time")
+		return verdict.CrashLoop, " does not stay up; Docker has restarted it " + words.Count(s.Restarts, "time")
 	case s.Condition == docker.Sick:
 		return verdict.Probe, " does not pass its health check"
 	case s.Condition != docker.Crashed || s.isLeftover(now):

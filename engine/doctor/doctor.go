@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"gyrum.ai/engine/containers"
+	"gyrum.ai/engine/host"
 	"gyrum.ai/internal/record/verdict"
 )
 
@@ -24,7 +25,9 @@ type Machine struct {
 	// Started has the resource id of each unit that must run. Stopped lists those that must not.
 	Started map[string]string
 	Stopped []string
-	// Containers is what the engine has found. Without it, Examine takes all containers of this machine for undeclared.
+	// Endpoints are those that may be asked.
+	Endpoints host.Endpoints
+	// Containers is what the engine has found. Without it, Examine takes all containers for undeclared.
 	Containers *containers.Examination
 	// Enabled lists the units that must start at boot.
 	Enabled []string
@@ -93,7 +96,7 @@ func examine(ctx context.Context, m Machine) (all []Finding, surveyed unitSurvey
 
 // Snapshot returns the findings of Examine and some more for a verdict.
 func Snapshot(ctx context.Context, m Machine, more []Finding) verdict.Snapshot {
-	resolver := askNameServers(ctx)
+	resolver := askNameServers(ctx, m.Endpoints.ResolvConf)
 	found, surveyed := examine(ctx, m)
 	s := snapshot(append(found, more...), surveyed)
 	s.Down = snapshot(down(ctx, m, surveyed.states), unitSurvey{}).Findings
@@ -103,7 +106,7 @@ func Snapshot(ctx context.Context, m Machine, more []Finding) verdict.Snapshot {
 
 // Units is like Snapshot, but looks only at units and name servers, which usually takes a few milliseconds.
 func Units(ctx context.Context, m Machine) verdict.Snapshot {
-	resolver := askNameServers(ctx)
+	resolver := askNameServers(ctx, m.Endpoints.ResolvConf)
 	s := snapshot(units(ctx, m))
 	s.Resolver = <-resolver
 	return s

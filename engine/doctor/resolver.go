@@ -11,7 +11,6 @@ import (
 
 	"gyrum.ai/internal/record/verdict"
 	"gyrum.ai/internal/system/initroot"
-	"gyrum.ai/internal/util/testbinary"
 )
 
 const (
@@ -23,16 +22,16 @@ const (
 	queryInterval = 750 * time.Millisecond
 )
 
-// askNameServers finds out in the background how the name servers of this machine answer. It asks only on a running system, and never
-// in a test binary, whose machine is not the host under test.
-func askNameServers(ctx context.Context) <-chan verdict.Resolver {
+// askNameServers finds out in the background how the name servers in a resolv.conf answer. It asks
+// only on a running system, and not without that file's name.
+func askNameServers(ctx context.Context, resolvConf string) <-chan verdict.Resolver {
 	result := make(chan verdict.Resolver, 1)
-	if initroot.Check() != nil || testbinary.IsRunning() {
+	if resolvConf == "" || initroot.Check() != nil {
 		result <- verdict.NotAsked
 		return result
 	}
 	go func() {
-		configuration, _ := os.ReadFile("/etc/resolv.conf") // without the file, the host has no name server
+		configuration, _ := os.ReadFile(resolvConf) // without the file, the host has no name server
 		result <- bestAnswer(ctx, parseNameServers(string(configuration)))
 	}()
 	return result

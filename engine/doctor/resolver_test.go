@@ -11,7 +11,7 @@ import (
 // No test here sends a query. TestAllRoutesJudgeAlike does that, to a name server in its own test hosts.
 
 func TestTestsAskNoNameServer(t *testing.T) {
-	if got := <-askNameServers(t.Context()); got != verdict.NotAsked {
+	if got := <-askNameServers(t.Context(), Machine{}.Endpoints.ResolvConf); got != verdict.NotAsked {
 		t.Errorf("got %v", got)
 	}
 }

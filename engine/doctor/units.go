@@ -14,7 +14,6 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/engine/host/systemd"
 	"gyrum.ai/internal/effect/unitlog"
 	"gyrum.ai/internal/record/state"
@@ -26,6 +25,7 @@ import (
 	"gyrum.ai/internal/system/ports"
 	"gyrum.ai/internal/system/sdbus"
 	"gyrum.ai/internal/util/tool"
+	"gyrum.ai/internal/util/words"
 )
 
 // maxUnits limits the units whose last messages are read.
@@ -94,7 +94,7 @@ func units(ctx context.Context, m Machine) ([]Finding, unitSurvey) {
 			f.What = u.ID + " has exited, and systemd has not restarted it yet"
 		default:
 			f.Kind = verdict.CrashLoop
-			f.What = fmt.Sprintf("%s crashes repeatedly; systemd has restarted it %s", u.ID, findings.Count(int(u.Restarts), "time"))
+			f.What = fmt.Sprintf("%s crashes repeatedly; systemd has restarted it %s", u.ID, words.Count(int(u.Restarts), "time"))
 		}
 		found = append(found, f)
 	}

@@ -15,6 +15,15 @@ import (
 // configFiles reads the files that a program reads besides a declared one.
 type configFiles struct{ r *Reader }
 
+// expandGlob returns no path if it cannot return all.
+func (r *Reader) expandGlob(pattern string) ([]string, error) {
+	found, err := r.own.Glob(pattern)
+	if err != nil {
+		return nil, err
+	}
+	return found, nil
+}
+
 func (c configFiles) Glob(pattern string) ([]string, error) { return c.r.expandGlob(pattern) }
 
 func (c configFiles) Resolve(p string) string {

@@ -18,7 +18,6 @@ import (
 	"gyrum.ai/internal/effect/sshd"
 	"gyrum.ai/internal/history/withheld"
 	"gyrum.ai/internal/record/fault"
-	"gyrum.ai/internal/system/docker"
 	"gyrum.ai/internal/system/files"
 	"gyrum.ai/internal/system/fsys"
 	"gyrum.ai/internal/system/livestate"
@@ -57,8 +56,7 @@ type ReadConfig struct {
 	// Programs runs the queries of live types, and Templates has their commands. Either may be nil.
 	Programs  program.Runner
 	Templates program.Source
-	// Docker reads the containers. Its zero value finds no Docker.
-	Docker docker.Reader
+	Endpoints
 	// Prober may be nil.
 	Prober Prober
 	// Labels is nil for a host without SELinux support.

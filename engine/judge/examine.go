@@ -27,6 +27,10 @@ func (h Host) UnitLog(ctx context.Context, unit string) []string {
 func (h Host) Examined(ctx context.Context) doctor.Machine {
 	m := doctor.Machine{StateDir: h.StateDir, Secrets: h.Reader.UnresolvedSecrets, Now: time.Now(),
 		Hide: func(text string) string { return h.Reader.Hide(ctx, text) }, Started: map[string]string{}}
+	if !h.IsTape {
+		m.Endpoints = h.Machine.Reading().Endpoints
+	}
+
 	keeps := h.Keeper()
 	for _, r := range h.Resources {
 		kind, name := r.Owned()

@@ -8,7 +8,6 @@ import (
 	"math"
 	"path"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -96,25 +95,16 @@ func (f *facts) names(dir string) ([]string, error) {
 }
 
 // glob returns the sorted paths that exist and match an absolute pattern.
-func (f *facts) glob(pattern string) (found []string, err error) {
-	if !strings.ContainsAny(pattern, "*?[") {
-		exists, _, err := f.tree().Exists(pattern)
-		if !exists {
-			return nil, err
-		}
-		return []string{pattern}, nil
+func (f *facts) glob(pattern string) ([]string, error) {
+	if files.HasWildcard(pattern) {
+		return f.tree().GlobUnchecked(pattern)
 	}
-	dirs, err := f.glob(path.Dir(pattern))
-	for _, dir := range dirs {
-		names, unread := f.names(dir)
-		err = errors.Join(err, unread)
-		for _, name := range names {
-			if matches, _ := path.Match(path.Base(pattern), name); matches { // a malformed pattern matches nothing
-				found = append(found, path.Join(dir, name))
-			}
-		}
+
+	exists, _, err := f.tree().Exists(pattern)
+	if !exists {
+		return nil, err
 	}
-	return found, err
+	return []string{pattern}, nil
 }
 
 // mayExist reports whether something is at a path, or that is unknown.

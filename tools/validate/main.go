@@ -14,8 +14,8 @@ import (
 	"os"
 
 	"gyrum.ai/engine/catalog"
-	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/engine/plugin"
+	"gyrum.ai/internal/util/words"
 	"gyrum.ai/tools/internal/catalogtool"
 )
 
@@ -29,7 +29,7 @@ func run(args []string, stdout, stderr io.Writer) int {
 		Name:  "validate",
 		Check: func(c *catalog.Catalog, _ io.Writer) ([]catalog.Finding, error) { return c.Validate(), nil },
 		Clean: func(c *catalog.Catalog) string {
-			return fmt.Sprintf("valid: %s, %s", findings.Count(len(c.HostNames()), "host"), findings.Count(len(c.RoleNames()), "role"))
+			return fmt.Sprintf("valid: %s, %s", words.Count(len(c.HostNames()), "host"), words.Count(len(c.RoleNames()), "role"))
 		},
 	}
 	return tool.Run(args, stdout, stderr)

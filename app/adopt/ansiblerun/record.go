@@ -21,6 +21,7 @@ import (
 	"gyrum.ai/app/rehearse/hostscan"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/internal/util/lazy"
+	"gyrum.ai/internal/util/words"
 )
 
 //go:embed record.py
@@ -183,7 +184,7 @@ func (r *recorder) begin(t task) {
 	if title := t.title(); title != r.shown {
 		r.shown = title
 		r.plaintext.WriteString(t.Source + "\n")
-		fmt.Fprintln(os.Stderr, "  "+catalog.OneLine(r.Vault.Redact(title)))
+		fmt.Fprintln(os.Stderr, "  "+words.Printable(r.Vault.Redact(title)))
 	}
 	s := &step{task: t, Files: map[string]hostscan.Entry{}, Foreign: map[string]bool{}}
 	if dest := s.arg("dest"); s.Conditional && s.is(renderingModules) && hostscan.ReadEntry(dest).Kind == hostscan.Absent {

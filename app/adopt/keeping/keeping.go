@@ -71,7 +71,11 @@ func Find(ctx context.Context, e *engine.Engine, o Options) (*Found, error) {
 		return nil, err
 	}
 	found := &Found{Edits: e.ManualEdits(ctx, report, o.Resources, o.Plain), Doubts: map[string]string{}}
-	machine := sync.OnceValues(func() (*discover.Machine, error) { return discover.Read(ctx, hostscan.ThisHost()) })
+	machine := sync.OnceValues(func() (*discover.Machine, error) {
+		host := hostscan.ThisHost()
+		host.Docker = e.Judge().Containers().Docker
+		return discover.Read(ctx, host)
+	})
 	for i, edit := range found.Edits {
 		res, _ := e.Resource(edit.Resource)
 		switch {

@@ -10,14 +10,14 @@ import (
 
 	"gyrum.ai/app/ui/filediff"
 	"gyrum.ai/app/ui/text"
-	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/internal/record/manualedit"
+	"gyrum.ai/internal/util/words"
 )
 
 // ignoreDays is how long the offered ignore rule lasts.
 const ignoreDays = 14
 
-func count(edits int) string { return findings.Count(edits, "manual edit") }
+func count(edits int) string { return words.Count(edits, "manual edit") }
 
 // diffs returns all lines that a patch changes, by file. It hides what looks like a secret only in the lines around them, because the
 // user must be able to read what enters the catalog.
@@ -137,6 +137,6 @@ func (r *Run) printVerdict(outcome *result, others int) {
 		fmt.Fprintf(r.Out, "found no manual edit to keep on %s\n", r.Host)
 	}
 	if others > 0 {
-		fmt.Fprintf(r.Out, "note: an apply would change %s; see %s\n", findings.Count(others, "other resource"), r.CheckCommand)
+		fmt.Fprintf(r.Out, "note: an apply would change %s; see %s\n", words.Count(others, "other resource"), r.CheckCommand)
 	}
 }

@@ -3,7 +3,8 @@ package schedule
 import (
 	"fmt"
 	"strings"
-	"unicode"
+
+	"gyrum.ai/internal/util/words"
 )
 
 // With these limits, a summary stays below 4,096 bytes, from which ntfy turns a message into an attachment.
@@ -52,12 +53,7 @@ func section(title string, lines []string) string {
 
 // oneLine returns a text as a short line of printable UTF-8.
 func oneLine(text string) string {
-	text = strings.Map(func(r rune) rune {
-		if unicode.IsPrint(r) {
-			return r
-		}
-		return '?'
-	}, text)
+	text = words.Printable(text)
 	if len(text) <= maxText {
 		return text
 	}

@@ -16,12 +16,12 @@ import (
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/catalog/catalogtest"
-	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/engine/plugin/tape"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/util/lazy"
 	"gyrum.ai/internal/util/tool"
+	"gyrum.ai/internal/util/words"
 )
 
 // Player checks tapes against a catalog. If Config names no host, it uses the host of each tape.
@@ -62,7 +62,7 @@ func Summary(e *engine.Engine, sel plan.Selection, h tape.Header, report *drift.
 		text += " from " + h.RecordedAt.UTC().Format("2006-01-02 15:04:05 UTC")
 	}
 	if n := len(unknownResources(report)); n > 0 {
-		text += fmt.Sprintf("; it has too little data about %s", findings.Count(n, "resource"))
+		text += fmt.Sprintf("; it has too little data about %s", words.Count(n, "resource"))
 	}
 	if report.PlanHash == h.Found.PlanHash && len(drift.Differences(h.Found, drift.Summarize(report))) == 0 {
 		if report.PlanHash != "" {
@@ -209,6 +209,6 @@ func (p Player) AddCase(ctx context.Context, file, name string, say func(string,
 	if err != nil {
 		return errors.Join(err, os.Remove(beside))
 	}
-	say("created %s.yaml and %s; the case expects %s", filepath.Join(dir, name), name+".jsonl", findings.Count(len(report.Items), "item"))
+	say("created %s.yaml and %s; the case expects %s", filepath.Join(dir, name), name+".jsonl", words.Count(len(report.Items), "item"))
 	return nil
 }

@@ -14,13 +14,13 @@ import (
 
 	"gyrum.ai/app/ui/exit"
 	"gyrum.ai/app/ui/text"
-	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/status"
 	"gyrum.ai/engine/undo"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/system/fsys"
 	"gyrum.ai/internal/util/advice"
+	"gyrum.ai/internal/util/words"
 )
 
 // State is a state directory.
@@ -173,7 +173,7 @@ func (s State) Item(whole, name, ref string) (*Run, int, error) {
 	if !byID {
 		if n >= len(items) {
 			return nil, 0, fmt.Errorf("run %s has %s, counted from 0; %s lists them", run.Summary.RunID,
-				findings.Count(len(items), "item"), advice.Command("show", name))
+				words.Count(len(items), "item"), advice.Command("show", name))
 		}
 		return run, n, nil
 	}
@@ -192,5 +192,5 @@ func (s State) Item(whole, name, ref string) (*Run, int, error) {
 		return run, n, nil
 	}
 	return nil, 0, exit.Usage("%s: the run has %s for this resource, from several passes; choose one: %s", whole,
-		findings.Count(len(found), "item"), strings.Join(found, ", "))
+		words.Count(len(found), "item"), strings.Join(found, ", "))
 }

@@ -12,12 +12,12 @@ import (
 	"gyrum.ai/app/rollout/filter"
 	"gyrum.ai/app/ssh/remote"
 	"gyrum.ai/app/ui/text"
-	"gyrum.ai/engine/catalog/findings"
+	"gyrum.ai/internal/util/words"
 )
 
 // Check has the selected hosts check themselves. It returns what would change, and the hosts of which nobody knows it.
-func Check(ctx context.Context, c *operator.Client, words string, wait time.Duration, progress func(string)) (*view.Fleet, error) {
-	before, err := Selected(ctx, c, words)
+func Check(ctx context.Context, c *operator.Client, query string, wait time.Duration, progress func(string)) (*view.Fleet, error) {
+	before, err := Selected(ctx, c, query)
 	if err != nil {
 		return nil, err
 	}
@@ -25,11 +25,11 @@ func Check(ctx context.Context, c *operator.Client, words string, wait time.Dura
 	for _, h := range before.Hosts {
 		last[h.Name], away[h.Name] = h.Reported, h.State == filter.Silent || h.State == filter.New
 	}
-	if err := c.Post(ctx, "/infra/check?q="+url.QueryEscape(words), nil, nil); err != nil {
+	if err := c.Post(ctx, "/infra/check?q="+url.QueryEscape(query), nil, nil); err != nil {
 		return nil, err
 	}
 	for {
-		v, err := Selected(ctx, c, words)
+		v, err := Selected(ctx, c, query)
 		if err != nil {
 			return nil, err
 		}
@@ -46,7 +46,7 @@ func Check(ctx context.Context, c *operator.Client, words string, wait time.Dura
 		if !waiting || time.Since(asked) > wait {
 			return v, nil
 		}
-		progress(fmt.Sprintf("waiting for %s of %d", findings.Count(len(v.Unknown), "host"), len(before.Hosts)))
+		progress(fmt.Sprintf("waiting for %s of %d", words.Count(len(v.Unknown), "host"), len(before.Hosts)))
 		if err := remote.Sleep(ctx, 200*time.Millisecond); err != nil {
 			return nil, err
 		}

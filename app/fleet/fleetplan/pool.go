@@ -16,7 +16,7 @@ import (
 	"gyrum.ai/app/protocol/view"
 	"gyrum.ai/app/rollout/filter"
 	"gyrum.ai/app/ui/filediff"
-	"gyrum.ai/engine/catalog/findings"
+	"gyrum.ai/internal/util/words"
 )
 
 // PoolStates returns the published and the approved state of a pool.
@@ -86,7 +86,7 @@ func ReleasedDiff(ctx context.Context, c Hub, name, before, after string) ([]str
 	}
 	manifest := path.Dir(name) == "host-roles" // padding must not hide a resource
 	if !manifest && (strings.HasSuffix(name, ".age") && bytes.HasPrefix(contents[1], []byte(armor.Header)) || !filediff.IsText(contents[0]) || !filediff.IsText(contents[1]) || len(contents[1]) > filediff.MaxSize) {
-		return []string{fmt.Sprintf("+(%s, sha256:%s)", findings.Count(len(contents[1]), "byte"), after)}, nil
+		return []string{fmt.Sprintf("+(%s, sha256:%s)", words.Count(len(contents[1]), "byte"), after)}, nil
 	}
 	return filediff.Between(contents[0], contents[1]), nil
 }

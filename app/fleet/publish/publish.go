@@ -26,9 +26,9 @@ import (
 	"gyrum.ai/app/ui/text"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/catalog"
-	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/engine/catalog/lint"
 	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/util/words"
 )
 
 // Options select what is published, and for whom.
@@ -134,7 +134,7 @@ func (p Publisher) Publish(ctx context.Context, c *operator.Client, key string) 
 		}
 	}
 	p.Bar.Pause()
-	p.Say("the catalog is published for %s, with %s that changed", findings.Count(len(bundle.Entries), "host"), findings.Count(sent, "file"))
+	p.Say("the catalog is published for %s, with %s that changed", words.Count(len(bundle.Entries), "host"), words.Count(sent, "file"))
 	return nil
 }
 
@@ -273,7 +273,7 @@ func SignersFindings(dir string) []catalog.Finding {
 		return nil
 	}
 	f := catalog.Finding{Pos: drift.Position{File: fleetplan.SignersName}, Rule: lint.RuleSigners, Severity: catalog.SeverityError}
-	f.Message = catalog.Conceal(catalog.OneLine(strings.TrimPrefix(err.Error(), file+": ")))
+	f.Message = catalog.Conceal(words.Printable(strings.TrimPrefix(err.Error(), file+": ")))
 	if _, err := fmt.Sscanf(f.Message, "line %d:", &f.Pos.Line); err == nil {
 		f.Pos.Column = 1
 		_, f.Message, _ = strings.Cut(f.Message, ": ")

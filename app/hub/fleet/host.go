@@ -10,12 +10,12 @@ import (
 	"gyrum.ai/app/protocol/release"
 	"gyrum.ai/app/protocol/view"
 	"gyrum.ai/app/rollout/filter"
-	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/engine/status"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/record/leftover"
 	"gyrum.ai/internal/record/outcome"
 	"gyrum.ai/internal/util/compat"
+	"gyrum.ai/internal/util/words"
 )
 
 // Host is what the hub knows of one host.
@@ -250,7 +250,7 @@ func (h *Host) row(now time.Time, f *Fleet) view.Host {
 	}
 	if row.Note == "" && row.Dropped > 0 && r.Access == 0 { // in a list, a note hides the finding
 		row.Note = fmt.Sprintf("the catalog no longer has %s that gyrum managed; to review and remove, run gyrum ssh cleanup %s",
-			findings.Count(row.Dropped, "resource"), h.Name)
+			words.Count(row.Dropped, "resource"), h.Name)
 	}
 	return row
 }

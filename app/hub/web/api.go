@@ -34,8 +34,8 @@ func (s *Server) signIn(r *http.Request, _ *view.Session, in view.SignIn) (any, 
 	return view.SignedIn{Token: word, Session: session}, err
 }
 
-// words returns the filter of a request, from its parameter q.
-func words(r *http.Request) (filter.Filter, error) {
+// filterOf returns the filter of a request, from its parameter q.
+func filterOf(r *http.Request) (filter.Filter, error) {
 	f, err := filter.Parse(r.FormValue("q"))
 	if err != nil {
 		return f, &failure{http.StatusBadRequest, err}
@@ -48,7 +48,7 @@ const tapesAtOnce = 200
 
 // tapes returns the tapes of the selected hosts, some at a time.
 func (s *Server) tapes(r *http.Request, _ *view.Session, _ struct{}) (any, error) {
-	f, err := words(r)
+	f, err := filterOf(r)
 	if err != nil {
 		return nil, err
 	}
@@ -79,7 +79,7 @@ func (s *Server) tapes(r *http.Request, _ *view.Session, _ struct{}) (any, error
 
 // items returns an item of a host's plan for each change of the selected hosts. Approvers compute the digests anew from them.
 func (s *Server) items(r *http.Request, _ *view.Session, _ struct{}) (any, error) {
-	f, err := words(r)
+	f, err := filterOf(r)
 	if err != nil {
 		return nil, err
 	}
@@ -154,7 +154,7 @@ func (s *Server) check(r *http.Request, _ *view.Session, _ struct{}) (any, error
 
 // checkAll asks the selected hosts for a check, and does not wait for them.
 func (s *Server) checkAll(r *http.Request, _ *view.Session, _ struct{}) (any, error) {
-	f, err := words(r)
+	f, err := filterOf(r)
 	if err != nil {
 		return nil, err
 	}

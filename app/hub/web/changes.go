@@ -16,6 +16,7 @@ import (
 	"gyrum.ai/app/protocol/view"
 	"gyrum.ai/app/rollout/filter"
 	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/util/words"
 )
 
 // changesPage is the first page.
@@ -58,7 +59,7 @@ type changeRow struct {
 }
 
 func (s *Server) changesPage(r *http.Request, who *view.Session) (content, any, error) {
-	f, err := words(r)
+	f, err := filterOf(r)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -355,7 +356,7 @@ func (s *Server) itemPage(r *http.Request, who *view.Session) (content, any, err
 // describe returns the page of a change. v has what differs now.
 func (s *Server) describe(who *view.Session, v *view.Fleet, c view.Change, report *message.Report) *changePage {
 	p := &changePage{page: page{Title: name(c.Resource)}, Change: c}
-	where := count(len(c.Hosts), "host")
+	where := words.Count(len(c.Hosts), "host")
 	if len(c.Hosts) == 1 {
 		where = c.Hosts[0]
 	}

@@ -42,7 +42,7 @@ type stateLink struct {
 
 func (s *Server) hostsPage(r *http.Request, _ *view.Session) (content, any, error) {
 	p := &hostsPage{page: page{Title: "Hosts"}}
-	f, err := words(r)
+	f, err := filterOf(r)
 	if err != nil {
 		if strings.HasSuffix(r.URL.Path, ".json") || strings.HasSuffix(r.URL.Path, ".csv") {
 			return nil, nil, err

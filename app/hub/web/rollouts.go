@@ -17,6 +17,7 @@ import (
 	"gyrum.ai/app/protocol/message"
 	"gyrum.ai/app/protocol/signature"
 	"gyrum.ai/app/protocol/view"
+	"gyrum.ai/internal/util/words"
 )
 
 // rolloutPart is a rollout as pages show it.
@@ -121,7 +122,7 @@ func (s *Server) rollout(r *fleet.Rollout, who *view.Session) *rolloutPart {
 		}
 		return len(b.Hosts) - len(a.Hosts)
 	})
-	part.Sentence = fmt.Sprintf("%d of %s changed", part.Changed(), count(len(part.Progress), "host"))
+	part.Sentence = fmt.Sprintf("%d of %s changed", part.Changed(), words.Count(len(part.Progress), "host"))
 	soaking := "soaking"
 	if r.Record.Ended() {
 		soaking = "not verified"

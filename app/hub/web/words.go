@@ -15,11 +15,12 @@ import (
 	"gyrum.ai/app/rollout/filter"
 	"gyrum.ai/engine/status"
 	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/util/words"
 )
 
 // functions are those of the templates.
 var functions = template.FuncMap{
-	"ago": ago, "stamp": stamp, "join": func(words []string) string { return strings.Join(words, ", ") }, "count": count,
+	"ago": ago, "stamp": stamp, "join": func(words []string) string { return strings.Join(words, ", ") }, "count": words.Count,
 	"short": func(digest string) string {
 		digest = strings.TrimPrefix(digest, "sha256:")
 		return digest[:min(len(digest), 12)]
@@ -40,29 +41,14 @@ var verbs = map[drift.Verb]string{
 	drift.Start: "start", drift.Stop: "stop", drift.Enable: "enable", drift.Disable: "disable", drift.Run: "run", drift.Noop: "check",
 }
 
-func count(n int, what string) string {
-	if n != 1 {
-		what += "s"
-	}
-	return fmt.Sprintf("%d %s", n, what)
-}
-
 // ago returns how long ago a time was, in the largest unit that fits.
 func ago(t time.Time) string {
-	d := time.Since(t)
-	suffix := " ago"
-	if d < 0 {
-		d, suffix = -d, " from now"
+	age := time.Since(t)
+	text := words.Ago(age.Abs(), 48*time.Hour)
+	if age < 0 {
+		return strings.Replace(text, " ago", " from now", 1)
 	}
-	switch {
-	case d < time.Minute:
-		return "just now"
-	case d < time.Hour:
-		return count(int(d.Minutes()), "minute") + suffix
-	case d < 48*time.Hour:
-		return count(int(d.Hours()), "hour") + suffix
-	}
-	return count(int(d.Hours()/24), "day") + suffix
+	return text
 }
 
 func stateSign(s filter.State) string {
@@ -113,7 +99,7 @@ func summary(c *view.Change) string {
 		return c.Blocked
 	}
 	if n := changed(c.Diff); n > 0 {
-		return count(n, "changed line")
+		return words.Count(n, "changed line")
 	}
 	var parts []string
 	for _, x := range c.Changes {

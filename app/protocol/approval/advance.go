@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"gyrum.ai/engine/catalog/findings"
+	"gyrum.ai/internal/util/words"
 )
 
 // Overdue is how long after its soak a host may take to send the check that verifies it.
@@ -50,7 +50,7 @@ func (r Record) Advance(v *Valid, now time.Time, hosts []Progress) (next Record,
 	}
 	switch {
 	case count[Failed] > v.MaxFailures:
-		return stop("%s failed (limit: %d)", findings.Count(count[Failed], "host"), v.MaxFailures)
+		return stop("%s failed (limit: %d)", words.Count(count[Failed], "host"), v.MaxFailures)
 	case canary != "":
 		return stop("%s failed in the first wave", canary)
 	case now.After(deadline):
@@ -58,7 +58,7 @@ func (r Record) Advance(v *Valid, now time.Time, hosts []Progress) (next Record,
 	case r.State != Running || toBegin || count[Began] > 0:
 		return r.admit(v, hosts)
 	case lost > v.MaxFailures: // a refusal does no harm, so the rest of its wave was allowed to finish
-		return stop("%s refused the change or failed (limit: %d)", findings.Count(lost, "host"), v.MaxFailures)
+		return stop("%s refused the change or failed (limit: %d)", words.Count(lost, "host"), v.MaxFailures)
 	case soaking:
 		return r, false
 	case v.ForNoHost():

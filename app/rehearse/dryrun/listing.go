@@ -11,10 +11,10 @@ import (
 	"gyrum.ai/app/discover/secrettrace"
 	"gyrum.ai/app/rehearse/hostscan"
 	"gyrum.ai/app/ui/filediff"
-	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/internal/system/inventory"
 	"gyrum.ai/internal/util/lazy"
 	"gyrum.ai/internal/util/subpath"
+	"gyrum.ai/internal/util/words"
 )
 
 // The actions of a Change.
@@ -161,7 +161,7 @@ func (l *listing) diff(path string, before, after hostscan.Entry) []string {
 		}
 		raw, known := l.Contents[path]
 		if side.Size > filediff.MaxSize || i == 1 && !known && side.Size > 0 {
-			return []string{"(not shown: " + findings.Count(int(side.Size), "byte") + ")"}
+			return []string{"(not shown: " + words.Count(int(side.Size), "byte") + ")"}
 		}
 		if texts[i] = raw; i == 0 {
 			texts[i] = []byte(l.content(path))

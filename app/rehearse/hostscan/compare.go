@@ -12,6 +12,7 @@ import (
 	"gyrum.ai/internal/record/verdict"
 	"gyrum.ai/internal/system/inventory"
 	"gyrum.ai/internal/util/subpath"
+	"gyrum.ai/internal/util/words"
 )
 
 // Comparison is how a live host differs from one that was rebuilt from the catalog.
@@ -316,7 +317,7 @@ func lostEntries(a, b Item) []string {
 }
 
 func dataDifference(a, b Item) string {
-	size := fmt.Sprintf("%s in %s", ByteSize(a.Size), count(a.Files, "file"))
+	size := fmt.Sprintf("%s in %s", ByteSize(a.Size), words.Count(a.Files, "file"))
 	if a.Partial {
 		size = "at least " + size
 	}
@@ -338,7 +339,7 @@ func dataDifference(a, b Item) string {
 	case a.Files == 0 && len(lost) == 1 && b.Entries[lost[0]] != "":
 		return "different mode or owner of " + lost[0]
 	}
-	return fmt.Sprintf("%s; a rebuild loses or changes %s, such as %s", size, count(len(lost), "path"), lost[len(lost)-1])
+	return fmt.Sprintf("%s; a rebuild loses or changes %s, such as %s", size, words.Count(len(lost), "path"), lost[len(lost)-1])
 }
 
 // remedy returns the command that declares an item, or else advice.

@@ -7,16 +7,14 @@ import (
 	"strings"
 
 	"gyrum.ai/app/ui/text"
-	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/util/words"
 )
-
-var count = findings.Count
 
 // ByteSize returns a size for people.
 func ByteSize(n int64) string {
 	if n < 1024 {
-		return count(int(n), "byte")
+		return words.Count(int(n), "byte")
 	}
 	size, unit := float64(n)/1024, 0
 	for ; size >= 1024 && unit < 3; unit++ {
@@ -57,7 +55,7 @@ func (c *Comparison) Print(w io.Writer, style text.Style, o text.Options) {
 		fmt.Fprint(w, style.List("installed only after a rebuild", c.OnlyRebuilt, o.Verbose))
 		fmt.Fprintln(w, "not compared: package versions, uncommon kernel parameters, the order of firewall rules, deleted documentation, logs, caches, network file systems")
 	}
-	summary := count(len(c.Differences), "difference") + " from a rebuilt host"
+	summary := words.Count(len(c.Differences), "difference") + " from a rebuilt host"
 	if c.ExitCode() == drift.ExitError {
 		summary = "incomplete comparison: " + summary + ", including failed queries"
 	}

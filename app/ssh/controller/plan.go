@@ -14,10 +14,10 @@ import (
 	"gyrum.ai/app/rollout/filter"
 	"gyrum.ai/app/ssh/remote"
 	"gyrum.ai/app/ui/text"
-	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/internal/drift"
 	recorded "gyrum.ai/internal/record/outcome"
+	"gyrum.ai/internal/util/words"
 )
 
 // jointPlan has the plans of all selected hosts.
@@ -152,7 +152,7 @@ func (h *host) row() (view.Host, []view.Change) {
 	}
 	row.Note += h.failureNote
 	if n := len(r.Plan.Ignored); n > 0 {
-		row.Note += "\n" + findings.Count(n, "resource") + " ignored"
+		row.Note += "\n" + words.Count(n, "resource") + " ignored"
 	}
 	row.Note = strings.TrimSpace(row.Note + "\n" + h.protection.note)
 	return row, changes

@@ -13,9 +13,9 @@ import (
 	"gyrum.ai/app/ssh/remote"
 	"gyrum.ai/app/ui/exit"
 	"gyrum.ai/app/ui/text"
-	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/util/words"
 )
 
 // Rollout is the pace of a change.
@@ -88,7 +88,7 @@ func (c *Controller) confirmed(plan *jointPlan, q change.Request, waves [][]stri
 		c.printHash(plan)
 		return errors.New("the plan is not confirmed; run this at a terminal, name its hash with --confirm-plan, or use --auto-confirm")
 	}
-	question := "Apply this to " + findings.Count(len(plan.changes), "host")
+	question := "Apply this to " + words.Count(len(plan.changes), "host")
 	switch {
 	case len(plan.changes) == 1:
 		question = "Apply this to " + waves[0][0]

@@ -9,10 +9,10 @@ import (
 
 	"gyrum.ai/app/change"
 	"gyrum.ai/app/ui/text"
-	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/engine/undo"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/record/verdict"
+	"gyrum.ai/internal/util/words"
 )
 
 // This file has the end of a rollout: the state in which it leaves each host, and the next command.
@@ -97,9 +97,9 @@ func (c *Controller) hostsWith(fates ...fate) []*host {
 func (c *Controller) summary(soak time.Duration, kind change.Kind) string {
 	var sentences, parts []string
 	if n := len(c.hostsWith(converged)); n > 0 {
-		sentence := findings.Count(n, "host") + " converged"
+		sentence := words.Count(n, "host") + " converged"
 		if c.remainingProblems() != "" {
-			sentence = "The change succeeded on " + findings.Count(n, "host")
+			sentence = "The change succeeded on " + words.Count(n, "host")
 		}
 		hasLeftChanges := func(h *host) bool { return len(h.reply.Lost) > 0 }
 		if slices.ContainsFunc(c.hostsWith(converged), hasLeftChanges) {

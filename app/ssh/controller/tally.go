@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"gyrum.ai/app/ui/text"
-	"gyrum.ai/engine/catalog/findings"
+	"gyrum.ai/internal/util/words"
 )
 
 // slowStep is the time after which a step is printed as a plain line, if there are no live lines.
@@ -73,7 +73,7 @@ func (t *tally) lines(rows int, now time.Time) (count string, lines []string) {
 	if more := len(t.active) - len(names); more > 0 && rows > 0 {
 		lines = append(lines, fmt.Sprintf("    and %d more", more))
 	}
-	return fmt.Sprintf("%d of %s done", t.done, findings.Count(t.total, "host")), lines
+	return fmt.Sprintf("%d of %s done", t.done, words.Count(t.total, "host")), lines
 }
 
 // begin starts a phase on some hosts. No call may be running.

@@ -5,9 +5,9 @@ import (
 
 	"gyrum.ai/app/rollout/filter"
 	"gyrum.ai/app/ui/text"
-	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/record/leftover"
+	"gyrum.ai/internal/util/words"
 )
 
 // withoutUnrelatedNotes returns the steps that the plan of an apply shows, and counts the notes of
@@ -89,7 +89,7 @@ func (c *Controller) remainingProblems() string {
 	case 0:
 		return ""
 	case 1:
-		return fmt.Sprintf("%s has %s.", names[0], findings.Count(total, "problem"))
+		return fmt.Sprintf("%s has %s.", names[0], words.Count(total, "problem"))
 	}
 	return fmt.Sprintf("%s have %d problems.", listOfHosts(names), total)
 }

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/internal/util/linediff"
+	"gyrum.ai/internal/util/words"
 )
 
 // This file shortens a diff, whose secrets are hidden already, to what a plan shows by default.
@@ -145,11 +145,11 @@ func withoutMiddle(text []rune, first, last int) string {
 func restOfChanges(added, removed int) string {
 	switch {
 	case added > 0 && removed > 0:
-		return fmt.Sprintf("(--diff also shows %d added and %s)", added, findings.Count(removed, "removed line"))
+		return fmt.Sprintf("(--diff also shows %d added and %s)", added, words.Count(removed, "removed line"))
 	case added > 0:
-		return "(--diff also shows " + findings.Count(added, "added line") + ")"
+		return "(--diff also shows " + words.Count(added, "added line") + ")"
 	case removed > 0:
-		return "(--diff also shows " + findings.Count(removed, "removed line") + ")"
+		return "(--diff also shows " + words.Count(removed, "removed line") + ")"
 	}
 	return ""
 }

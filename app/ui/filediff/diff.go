@@ -14,11 +14,11 @@ import (
 	"gyrum.ai/app/discover"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/catalog"
-	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/engine/host"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/record/manualedit"
 	"gyrum.ai/internal/util/lazy"
+	"gyrum.ai/internal/util/words"
 )
 
 const (
@@ -111,7 +111,7 @@ func whyNoLines(c host.Comparison, err error) string {
 	case c.TooLarge:
 		return fmt.Sprintf("too large to compare by lines: more than %d bytes", MaxSize)
 	case !IsText(c.Have) || !IsText(c.Want):
-		return fmt.Sprintf("not text: %s on the host, %d declared", findings.Count(len(c.Have), "byte"), len(c.Want))
+		return fmt.Sprintf("not text: %s on the host, %d declared", words.Count(len(c.Have), "byte"), len(c.Want))
 	}
 	return ""
 }

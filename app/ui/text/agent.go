@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"gyrum.ai/app/agent"
-	"gyrum.ai/engine/catalog/findings"
+	"gyrum.ai/internal/util/words"
 )
 
 // Agent returns the state of an agent as text. process is 0 if it does not run.
@@ -36,7 +36,7 @@ func Agent(s *agent.State, process int, now time.Time) string {
 		fmt.Fprintf(&b, "It does not apply %s at present: %s.\n", Clean(strings.Join(s.Enforced, ", ")), Clean(s.Waits))
 	default:
 		fmt.Fprintf(&b, "It applies %s, and made %s within the last hour. The limit is %d.\n", Clean(strings.Join(s.Enforced, ", ")),
-			findings.Count(s.Changes(now), "change"), s.MaxChanges)
+			words.Count(s.Changes(now), "change"), s.MaxChanges)
 	}
 	return b.String()
 }

@@ -10,9 +10,9 @@ import (
 	"gyrum.ai/app/protocol/approval"
 	"gyrum.ai/app/protocol/view"
 	"gyrum.ai/app/rollout/filter"
-	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/record/outcome"
+	"gyrum.ai/internal/util/words"
 )
 
 // counted are the states in the order in which the first line of gyrum fleet status has them.
@@ -31,7 +31,7 @@ func (s Style) Fleet(v *view.Fleet, all bool, now time.Time) string {
 		return "The hub knows no host yet: gyrum fleet publish gives it a catalog.\n"
 	}
 	if len(v.Hosts) == 0 {
-		return fmt.Sprintf("No host matches, of %s.\n", findings.Count(v.Total, "host"))
+		return fmt.Sprintf("No host matches, of %s.\n", words.Count(v.Total, "host"))
 	}
 	summary := s.countStates(v)
 	if n := len(slices.DeleteFunc(slices.Clone(v.Hosts), func(h view.Host) bool { return h.Health != view.Degraded })); n > 0 {
@@ -40,7 +40,7 @@ func (s Style) Fleet(v *view.Fleet, all bool, now time.Time) string {
 	if n := len(slices.DeleteFunc(slices.Clone(v.Hosts), func(h view.Host) bool { return h.Dropped == 0 })); n > 0 {
 		summary += fmt.Sprintf("; %d with dropped resources", n)
 	}
-	fmt.Fprintf(&b, "%s: %s\n", s.Bold(findings.Count(len(v.Hosts), "host")), summary)
+	fmt.Fprintf(&b, "%s: %s\n", s.Bold(words.Count(len(v.Hosts), "host")), summary)
 	b.WriteString(releases(v, now) + pools(v) + fleetUpdates(v, now))
 	if len(v.Changes) > 0 {
 		b.WriteString("\n")
@@ -111,7 +111,7 @@ func (s Style) fleetHost(h *view.Host, width int, now time.Time, more ...string)
 		about[0] = s.Idle
 	}
 	if h.Differs > 0 && h.State != filter.Silent {
-		about = append(about, findings.Count(h.Differs, "difference"))
+		about = append(about, words.Count(h.Differs, "difference"))
 	}
 	switch {
 	case h.State == filter.Silent && h.Seen.IsZero():
@@ -165,7 +165,7 @@ func (s Style) FleetPlan(v *view.Fleet, diffs bool) string {
 		where := Hosts(c.Hosts, false)
 		changes := slices.Clone(s.described(c.Resource, c.Changes))
 		for i := range changes { // a host could add lines to the plan that others see
-			changes[i] = drift.Change{What: oneLine(changes[i].What), From: oneLine(changes[i].From), To: oneLine(changes[i].To)}
+			changes[i] = drift.Change{What: words.OneLine(changes[i].What), From: words.OneLine(changes[i].From), To: words.OneLine(changes[i].To)}
 		}
 		if len(changes) == 0 {
 			changes = []drift.Change{{What: cmp.Or(c.Blocked, c.Reason.Text)}}
@@ -194,14 +194,14 @@ func (s Style) Paused(v *view.Fleet, hosts []string) string {
 	if len(names) > 1 {
 		why = names[len(names)-1] + ": " + why
 	}
-	return fmt.Sprintf("%s cannot change now (%s).\n", Clean(SomeNames(names)), Clean(oneLine(why)))
+	return fmt.Sprintf("%s cannot change now (%s).\n", Clean(SomeNames(names)), Clean(words.OneLine(why)))
 }
 
 // ApprovalWarnings returns what an approver should know before signing the changes of a view.
 func (s Style) ApprovalWarnings(v *view.Fleet) string {
 	warnings := fleetEdits(v)
 	if n := v.States[filter.Silent]; n > 0 {
-		warnings += fmt.Sprintf("Not included: %s.\n", findings.Count(n, "silent host"))
+		warnings += fmt.Sprintf("Not included: %s.\n", words.Count(n, "silent host"))
 	}
 	return warnings
 }
@@ -214,13 +214,11 @@ func UnknownHosts(v *view.Fleet) (lines []string) {
 	}
 	for cause, hosts := range byCause {
 		slices.Sort(hosts)
-		lines = append(lines, Clean(oneLine(fmt.Sprintf("unknown on %s: %s: %s", findings.Count(len(hosts), "host"), strings.Join(hosts[:min(len(hosts), 10)], ", "), cause))))
+		lines = append(lines, Clean(words.OneLine(fmt.Sprintf("unknown on %s: %s: %s", words.Count(len(hosts), "host"), strings.Join(hosts[:min(len(hosts), 10)], ", "), cause))))
 	}
 	slices.Sort(lines)
 	return lines
 }
-
-func oneLine(text string) string { return strings.Join(strings.Fields(text), " ") }
 
 // Rollouts returns how far the approved changes are.
 func (s Style) Rollouts(all []view.Rollout, now time.Time) string {
@@ -242,7 +240,7 @@ func (s Style) Rollouts(all []view.Rollout, now time.Time) string {
 		if len(r.LeftOut) > 0 {
 			soaking += ", with omissions"
 		}
-		fmt.Fprintf(&b, "\n  %s %s   %s, %d of %s changed%s, %s\n", s.glyph(g), r.ID, r.Record.State, r.Changed(), findings.Count(len(r.Progress), "host"), soaking, ago(now, r.Record.Since))
+		fmt.Fprintf(&b, "\n  %s %s   %s, %d of %s changed%s, %s\n", s.glyph(g), r.ID, r.Record.State, r.Changed(), words.Count(len(r.Progress), "host"), soaking, ago(now, r.Record.Since))
 		s.wordsIfAny(&b, "", "", r.Text.Why)
 		s.wordsIfAny(&b, "", "", r.Record.Note)
 		for _, p := range r.Progress {
@@ -286,9 +284,9 @@ func FleetMarkdown(v *view.Fleet, unknown []string) string {
 	case len(v.Changes) == 0 && len(unknown) >= len(v.Hosts) && len(unknown) > 0:
 		b.WriteString("**The changes are unknown.**\n")
 	case len(v.Changes) == 0:
-		fmt.Fprintf(&b, "**Nothing would change** on %s.\n", findings.Count(len(v.Hosts)-len(unknown), "host"))
+		fmt.Fprintf(&b, "**Nothing would change** on %s.\n", words.Count(len(v.Hosts)-len(unknown), "host"))
 	default:
-		fmt.Fprintf(&b, "**%s** would change, of %d.\n\n| Hosts | What | How |\n|---:|---|---|\n", findings.Count(len(hosts), "host"), v.Total)
+		fmt.Fprintf(&b, "**%s** would change, of %d.\n\n| Hosts | What | How |\n|---:|---|---|\n", words.Count(len(hosts), "host"), v.Total)
 	}
 	for _, c := range v.Changes {
 		var how []string
@@ -306,7 +304,7 @@ func FleetMarkdown(v *view.Fleet, unknown []string) string {
 		fmt.Fprintf(&b, "| %s | %s | %s |\n", where, markdownCode(c.Resource.ID), markdownCode(cmp.Or(strings.Join(how, ", "), c.Reason.Text)))
 	}
 	if len(unknown) > 0 {
-		fmt.Fprintf(&b, "\nNot known: %s, %s.\n", findings.Count(len(unknown), "host"), strings.Join(unknown[:min(len(unknown), 10)], ", "))
+		fmt.Fprintf(&b, "\nNot known: %s, %s.\n", words.Count(len(unknown), "host"), strings.Join(unknown[:min(len(unknown), 10)], ", "))
 	}
 	for _, line := range UnknownHosts(v) {
 		fmt.Fprintf(&b, "- %s\n", markdownCode(line))

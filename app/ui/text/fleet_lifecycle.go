@@ -10,7 +10,7 @@ import (
 
 	"gyrum.ai/app/protocol/message"
 	"gyrum.ai/app/protocol/view"
-	"gyrum.ai/engine/catalog/findings"
+	"gyrum.ai/internal/util/words"
 )
 
 // UndoChanges groups the changes that several hosts describe in the same way.
@@ -45,9 +45,9 @@ func (s Style) UndoPlans(plans map[string]*view.UndoPlan) string {
 		for _, line := range slices.Sorted(maps.Keys(hosts)) {
 			where := strings.Join(hosts[line], ", ")
 			if len(hosts[line]) > 10 {
-				where = findings.Count(len(hosts[line]), "host")
+				where = words.Count(len(hosts[line]), "host")
 			}
-			fmt.Fprintf(&b, "  %s\n", Clean(oneLine(where+": "+line)))
+			fmt.Fprintf(&b, "  %s\n", Clean(words.OneLine(where+": "+line)))
 		}
 	}
 	section("This cannot be undone:", func(p *view.UndoPlan) []string { return p.Lost })
@@ -85,7 +85,7 @@ func (s Style) restorations(b *strings.Builder, r *view.Rollout) {
 		}
 	}
 	if len(r.Restored) > 10 {
-		s.words(b, "", "", "undone on "+findings.Count(done, "host"))
+		s.words(b, "", "", "undone on "+words.Count(done, "host"))
 	}
 	if r.Record.Ended() && r.Failure() != nil && r.Text.Undo == "" && r.Changed() > done {
 		s.words(b, "", "", "to restore the hosts: gyrum fleet undo "+r.ID)
@@ -103,7 +103,7 @@ func releases(v *view.Fleet, now time.Time) string {
 		if r.Stage != "" {
 			how = "staged to " + r.Stage
 		}
-		fmt.Fprintln(&b, Clean(fmt.Sprintf("Catalog %s, %s %s: %s", shortCommit(r.Revision), how, ago(now, r.At), findings.Count(r.Hosts, "host"))))
+		fmt.Fprintln(&b, Clean(fmt.Sprintf("Catalog %s, %s %s: %s", shortCommit(r.Revision), how, ago(now, r.At), words.Count(r.Hosts, "host"))))
 	}
 	return b.String()
 }
@@ -123,7 +123,7 @@ func pools(v *view.Fleet) string {
 		} else if !p.Current {
 			state = "the older catalog of approval " + p.Approval
 		}
-		fmt.Fprintln(&b, Clean(fmt.Sprintf("Pool %s: %s; new ones apply %s", p.Name, findings.Count(p.Members, "member"), state)))
+		fmt.Fprintln(&b, Clean(fmt.Sprintf("Pool %s: %s; new ones apply %s", p.Name, words.Count(p.Members, "member"), state)))
 	}
 	return b.String()
 }

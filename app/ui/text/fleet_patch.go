@@ -9,9 +9,9 @@ import (
 
 	"gyrum.ai/app/protocol/approval"
 	"gyrum.ai/app/protocol/view"
-	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/util/advice"
+	"gyrum.ai/internal/util/words"
 )
 
 // hostLines has the hosts to which each line applies.
@@ -31,12 +31,12 @@ func (l hostLines) section(title string) string {
 	var b strings.Builder
 	b.WriteString(title + "\n")
 	for _, line := range slices.Sorted(maps.Keys(l)) {
-		fmt.Fprintf(&b, "  %s   (%s)\n", Clean(oneLine(line)), someHosts(l[line]))
+		fmt.Fprintf(&b, "  %s   (%s)\n", Clean(words.OneLine(line)), someHosts(l[line]))
 	}
 	return b.String()
 }
 
-func someHosts(hosts []string) string { return Clean(oneLine(advice.Some(hosts, 5))) }
+func someHosts(hosts []string) string { return Clean(words.OneLine(advice.Some(hosts, 5))) }
 
 // PatchPlans returns what a patch would do on some hosts, with equal lines grouped.
 func (s Style) PatchPlans(plans map[string]*view.PatchPlan) string {
@@ -98,7 +98,7 @@ func PatchTerms(unavailable int, reboot bool, timeout time.Duration) string {
 	if reboot {
 		reboots = fmt.Sprintf("Each reboots if that is due, and must be back within %s.", timeout)
 	}
-	return fmt.Sprintf("At most %s at a time. %s\n", findings.Count(unavailable, "host"), reboots)
+	return fmt.Sprintf("At most %s at a time. %s\n", words.Count(unavailable, "host"), reboots)
 }
 
 // fleetUpdates returns a line about the patch level of all hosts, or "" if none reports it.
@@ -109,10 +109,10 @@ func fleetUpdates(v *view.Fleet, now time.Time) string {
 	t := v.UpdateTotals()
 	var parts []string
 	if t.Unknown < len(v.Hosts) {
-		parts = append(parts, fmt.Sprintf("pending on %s, security on %d", findings.Count(t.Pending, "host"), t.Security))
+		parts = append(parts, fmt.Sprintf("pending on %s, security on %d", words.Count(t.Pending, "host"), t.Security))
 	}
 	if t.Unknown > 0 {
-		parts = append(parts, "unknown on "+findings.Count(t.Unknown, "host"))
+		parts = append(parts, "unknown on "+words.Count(t.Unknown, "host"))
 	}
 	if t.RebootDue > 0 {
 		parts = append(parts, fmt.Sprint("reboot due on ", t.RebootDue))
@@ -137,13 +137,13 @@ func hostUpdates(h *view.Host, now time.Time) (parts []string) {
 	case *u.Pending == 0:
 		parts = append(parts, "no updates")
 	default:
-		parts = append(parts, fmt.Sprintf("%s (%d security)", findings.Count(*u.Pending, "update"), *u.Security))
+		parts = append(parts, fmt.Sprintf("%s (%d security)", words.Count(*u.Pending, "update"), *u.Security))
 	}
 	if !u.ListsAt.IsZero() {
 		parts = append(parts, "lists fetched "+ago(now, u.ListsAt))
 	}
 	if len(u.Notes) > 0 {
-		parts = append(parts, findings.Count(len(u.Notes), "note")+" on uncounted updates")
+		parts = append(parts, words.Count(len(u.Notes), "note")+" on uncounted updates")
 	}
 	if u.RebootDue != "" {
 		parts = append(parts, "reboot due")

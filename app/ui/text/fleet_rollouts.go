@@ -9,6 +9,7 @@ import (
 
 	"gyrum.ai/app/protocol/approval"
 	"gyrum.ai/app/protocol/view"
+	"gyrum.ai/internal/util/words"
 )
 
 // RolloutList returns a table with one line for each rollout.
@@ -72,7 +73,7 @@ func HeldUp(r *view.Rollout) string {
 	if len(names) == 0 {
 		return ""
 	}
-	return "waiting for " + SomeNames(names) + ": " + oneLine(why)
+	return "waiting for " + SomeNames(names) + ": " + words.OneLine(why)
 }
 
 func localTime(t time.Time) string {
@@ -95,7 +96,7 @@ func alignedRows(rows [][]string) string {
 	w := tabwriter.NewWriter(&b, 0, 0, 3, ' ', 0)
 	for _, row := range rows {
 		for i := range row {
-			row[i] = Clean(oneLine(row[i]))
+			row[i] = Clean(words.OneLine(row[i]))
 		}
 		fmt.Fprintln(w, strings.Join(row, "\t"))
 	}

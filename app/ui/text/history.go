@@ -9,9 +9,9 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/util/words"
 )
 
 // HistoryEntry is a run or a saved check in the history.
@@ -142,34 +142,34 @@ func (r HistoryEntry) howUndone() string {
 
 // lead returns the words before the names of a line. An apply that has converged needs none.
 func (r HistoryEntry) lead(changes []HistoryChange) []string {
-	var words []string
+	var lead []string
 	if r.Kind != "apply" {
-		words = append(words, r.Kind)
+		lead = append(lead, r.Kind)
 	}
 	if r.Undone {
-		words = append(words, r.howUndone())
+		lead = append(lead, r.howUndone())
 	}
 	switch {
 	case r.Kind == "check" && len(changes) > 0:
 		return []string{"edited"}
 	case r.Kind == "check" && r.Items > 0:
-		return append(words, findings.Count(r.Items, "difference"))
+		return append(lead, words.Count(r.Items, "difference"))
 	case r.Kind == "check":
-		return append(words, "in sync")
+		return append(lead, "in sync")
 	case r.ExitCode == nil:
-		return append(words, "interrupted")
+		return append(lead, "interrupted")
 	case r.Refused:
-		return append(words, "refused")
+		return append(lead, "refused")
 	case len(changes) > 0 && changes[0].Failed:
-		return words
+		return lead
 	case *r.ExitCode == drift.ExitDrift:
-		return append(words, "not converged")
+		return append(lead, "not converged")
 	case *r.ExitCode != drift.ExitOK:
-		return append(words, "errors")
+		return append(lead, "errors")
 	case len(changes) == 0:
-		return append(words, "nothing to do")
+		return append(lead, "nothing to do")
 	}
-	return words
+	return lead
 }
 
 // distinctChanges returns one change for each resource, which several passes can change. Failures come first, and then manual edits.

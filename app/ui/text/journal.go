@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/util/words"
 )
 
 func timestamp(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05Z") }
@@ -21,15 +21,15 @@ func (s Style) runResult(r journal.Summary) (glyph, string) {
 		if r.Items == 0 {
 			return gDone, "in sync"
 		}
-		return gChange, findings.Count(r.Items, "item")
+		return gChange, words.Count(r.Items, "item")
 	}
-	did := fmt.Sprintf("%d of %s executed", r.Executed, findings.Count(r.Items, "item"))
+	did := fmt.Sprintf("%d of %s executed", r.Executed, words.Count(r.Items, "item"))
 	if r.Items == 0 {
 		did = "nothing to do"
 	}
 	if r.Interrupted > 0 {
 		did = fmt.Sprintf("%d of %s begun, %d without a recorded result", r.Executed+r.Interrupted,
-			findings.Count(r.Items, "item"), r.Interrupted)
+			words.Count(r.Items, "item"), r.Interrupted)
 	}
 	switch {
 	case r.ExitCode == nil:
@@ -233,7 +233,7 @@ func (s Style) Event(rec journal.Record) string {
 			what += ", " + by
 		}
 	case rec.Plan != nil:
-		what = fmt.Sprintf("pass %d: %s", rec.Plan.Pass, findings.Count(len(rec.Plan.Items), "item"))
+		what = fmt.Sprintf("pass %d: %s", rec.Plan.Pass, words.Count(len(rec.Plan.Items), "item"))
 	case rec.Intent != nil:
 		g, what = gStart, fmt.Sprintf("#%d %s %s", rec.Intent.Item, rec.Intent.Action.Verb, rec.Intent.Resource)
 	case rec.Effect != nil:
@@ -252,9 +252,9 @@ func (s Style) Event(rec journal.Record) string {
 			what += ": " + rec.Outcome.Result.Error
 		}
 	case rec.Report != nil:
-		what = "observed again: " + findings.Count(len(rec.Report.Items), "item")
+		what = "observed again: " + words.Count(len(rec.Report.Items), "item")
 	case rec.End != nil:
-		g, what = gDone, fmt.Sprintf("ends: %s executed, exit %d", findings.Count(rec.End.Executed, "action"), rec.End.ExitCode)
+		g, what = gDone, fmt.Sprintf("ends: %s executed, exit %d", words.Count(rec.End.Executed, "action"), rec.End.ExitCode)
 		if rec.End.ExitCode != 0 {
 			g = gFailed
 		}

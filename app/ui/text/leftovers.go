@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/record/leftover"
 	"gyrum.ai/internal/util/advice"
+	"gyrum.ai/internal/util/words"
 )
 
 // Dropped returns the note on resources that the catalog no longer declares. hosts is empty for this machine.
@@ -24,7 +24,7 @@ func Dropped(left leftover.Report, hosts, cleanup string, all bool) string {
 		remedy = "such a resource stays as it is, and a replaced value returns only if you declare the old one; to see why and end this note, run " + cleanup
 	}
 	return Clean(fmt.Sprintf("%s that gyrum managed%s %s no longer in the catalog (%s); %s",
-		findings.Count(len(things), "resource"), onHosts(hosts), are, strings.Join(shown, ", "), remedy))
+		words.Count(len(things), "resource"), onHosts(hosts), are, strings.Join(shown, ", "), remedy))
 }
 
 func onHosts(hosts string) string {
@@ -89,5 +89,5 @@ func Removing(removals int) string {
 	if removals == 0 {
 		return ""
 	}
-	return ", and remove " + findings.Count(removals, "resource") + " that the catalog no longer declares"
+	return ", and remove " + words.Count(removals, "resource") + " that the catalog no longer declares"
 }

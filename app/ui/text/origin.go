@@ -6,10 +6,10 @@ import (
 	"strings"
 
 	"gyrum.ai/app/protocol/view"
-	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/record/manualedit"
 	"gyrum.ai/internal/util/advice"
+	"gyrum.ai/internal/util/words"
 )
 
 // origin writes where the difference of an item comes from. For the catalog, which is the normal
@@ -47,7 +47,7 @@ func Overwrites(edits []drift.Item, hosts, keep string) string {
 	if hosts != "" {
 		hosts = " on " + hosts
 	}
-	sentence := fmt.Sprintf("This plan overwrites %s%s.", findings.Count(len(edits), "manual edit"), hosts)
+	sentence := fmt.Sprintf("This plan overwrites %s%s.", words.Count(len(edits), "manual edit"), hosts)
 
 	them := "them"
 	keepable := len(slices.DeleteFunc(slices.Clone(edits), cannotKeep))
@@ -95,5 +95,5 @@ func Overwriting(edits []drift.Item) string {
 	if len(edits) == 0 {
 		return "?"
 	}
-	return ", and overwrite " + findings.Count(len(edits), "manual edit") + "?"
+	return ", and overwrite " + words.Count(len(edits), "manual edit") + "?"
 }

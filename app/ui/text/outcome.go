@@ -7,10 +7,10 @@ import (
 	"strings"
 	"time"
 
-	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/record/outcome"
 	"gyrum.ai/internal/util/lazy"
+	"gyrum.ai/internal/util/words"
 )
 
 // ResultPrinter formats the results of an apply one by one, in aligned columns.
@@ -152,7 +152,7 @@ func outputOf(raw json.RawMessage) (lines []outputLine) {
 		}
 		ls := strings.Split(text, "\n")
 		if omitted := len(ls) - outputLines - 1; omitted > 1 { // the first line often has the reason
-			ls = append([]string{ls[0], "(" + findings.Count(omitted, "line") + " left out)"}, ls[1+omitted:]...)
+			ls = append([]string{ls[0], "(" + words.Count(omitted, "line") + " left out)"}, ls[1+omitted:]...)
 		}
 		for _, l := range ls {
 			lines = append(lines, outputLine{stream[0], strings.TrimRight(l, "\r")})

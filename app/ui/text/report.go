@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/util/words"
 )
 
 // Options select what is shown besides the items.
@@ -126,7 +126,7 @@ func waiting(items []drift.Item) map[string]int {
 }
 
 func waitFor(n int) string {
-	return findings.Count(n, "resource") + map[bool]string{true: " waits", false: " wait"}[n == 1] + " for it (-v lists them)"
+	return words.Count(n, "resource") + map[bool]string{true: " waits", false: " wait"}[n == 1] + " for it (-v lists them)"
 }
 
 // fewAlike is how many resources with the same problem are listed one by one.
@@ -270,7 +270,7 @@ func (s Style) summary(b *strings.Builder, r *drift.Report, accessProblems int) 
 		b.WriteString(host + ": nothing to check, because no resource is declared or selected\n")
 		return
 	case len(r.Items) == 0:
-		b.WriteString(host + " is " + s.paint(green, "in sync") + ": " + findings.Count(r.Stats.ResourcesChecked, "resource") + took + "\n")
+		b.WriteString(host + " is " + s.paint(green, "in sync") + ": " + words.Count(r.Stats.ResourcesChecked, "resource") + took + "\n")
 		return
 	}
 	n, held := map[drift.Severity]int{}, 0
@@ -290,8 +290,8 @@ func (s Style) summary(b *strings.Builder, r *drift.Report, accessProblems int) 
 			parts = append(parts, s.paint(t, text))
 		}
 	}
-	add(n[drift.SeverityDrift], bold, findings.Count(n[drift.SeverityDrift], "change"))
-	add(n[drift.SeverityError], red, findings.Count(n[drift.SeverityError], "error"))
+	add(n[drift.SeverityDrift], bold, words.Count(n[drift.SeverityDrift], "change"))
+	add(n[drift.SeverityError], red, words.Count(n[drift.SeverityError], "error"))
 	add(held, "", fmt.Sprintf("%d waiting", held))
 
 	warnings := CountWarnings(r.Items...).plus(Warnings{Problems: accessProblems, Notes: n[drift.SeverityWarn]})

@@ -9,9 +9,9 @@ import (
 
 	"gyrum.ai/app/protocol/view"
 	"gyrum.ai/app/rollout/filter"
-	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/record/outcome"
+	"gyrum.ai/internal/util/words"
 )
 
 // Step is a change that several hosts share, with the item of each.
@@ -26,7 +26,7 @@ type Step struct {
 // Hosts names a few hosts, and counts more unless all is set.
 func Hosts(names []string, all bool) string {
 	if len(names) > fewAlike && !all {
-		return findings.Count(len(names), "host")
+		return words.Count(len(names), "host")
 	}
 	return strings.Join(names, ", ")
 }
@@ -56,7 +56,7 @@ func (s Style) SSHPlan(v view.Fleet, steps []Step, access map[string]int, verbos
 			total.Notes = 0
 		}
 		summary := append([]string{s.countStates(&v)}, s.warningCounts(total)...)
-		fmt.Fprintf(&b, "%s: %s\n", s.Bold(findings.Count(len(v.Hosts), "host")), strings.Join(summary, ", "))
+		fmt.Fprintf(&b, "%s: %s\n", s.Bold(words.Count(len(v.Hosts), "host")), strings.Join(summary, ", "))
 	}
 	haveOneNote := !slices.ContainsFunc(rows, func(h view.Host) bool { return h.Note != rows[0].Note })
 	if allDiffer && haveOneNote {
@@ -113,8 +113,8 @@ func headline(hosts []string, steps []Step, access map[string]int, verbose bool)
 			counts = append(counts, text)
 		}
 	}
-	add(changes, findings.Count(changes, "change"))
-	add(errors, findings.Count(errors, "error"))
+	add(changes, words.Count(changes, "change"))
+	add(errors, words.Count(errors, "error"))
 	add(waiting, fmt.Sprintf("%d waiting", waiting))
 	counts = append(counts, Style{}.warningCounts(warnings)...)
 	names := SomeNames(hosts)

@@ -9,12 +9,12 @@ import (
 	"gyrum.ai/app/agent"
 	"gyrum.ai/app/agent/schedule"
 	"gyrum.ai/app/rollout/ledger"
-	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/engine/status"
 	"gyrum.ai/engine/undo"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/record/outcome"
 	"gyrum.ai/internal/util/advice"
+	"gyrum.ai/internal/util/words"
 )
 
 // Status is what gyrum status prints.
@@ -96,7 +96,7 @@ func (s Style) Status(st Status, now time.Time) string {
 	total := len(problems) + ofCheck
 	but, and := "", ""
 	if total > 0 {
-		count := s.paint(red, findings.Count(total, "problem"))
+		count := s.paint(red, words.Count(total, "problem"))
 		but, and = ", but has "+count, ", and has "+count
 	}
 	switch n := len(st.Differences) - warnings; {
@@ -105,7 +105,7 @@ func (s Style) Status(st Status, now time.Time) string {
 	case st.Outdated():
 		fmt.Fprintf(&b, "%s needs a new check. ", host)
 	case n > 0:
-		fmt.Fprintf(&b, "%s differs in %s%s%s. ", host, findings.Count(n, "place"), ignored, and)
+		fmt.Fprintf(&b, "%s differs in %s%s%s. ", host, words.Count(n, "place"), ignored, and)
 	case len(st.FailedRollouts) > 0:
 		fmt.Fprintf(&b, "%s has no drift, but %s. ", host, s.paint(red, "has not recovered from a rollout"))
 	case st.Schedule.Problem() != "":
@@ -115,7 +115,7 @@ func (s Style) Status(st Status, now time.Time) string {
 	case slices.ContainsFunc(st.Differences, func(d status.Difference) bool { return d.Reason.Code == outcome.MountPending }):
 		fmt.Fprintf(&b, "%s has no drift, but %s. ", host, s.paint(yellow, "a mount is pending until the next boot"))
 	default:
-		fmt.Fprintf(&b, "%s is %s: %s%s%s. ", host, s.paint(green, "in sync"), findings.Count(st.Resources, "resource"), ignored, but)
+		fmt.Fprintf(&b, "%s is %s: %s%s%s. ", host, s.paint(green, "in sync"), words.Count(st.Resources, "resource"), ignored, but)
 	}
 	if st.Check.ID != "" && st.Outdated() {
 		fmt.Fprintf(&b, "It was changed after the last one, which ran %s.\n", ago(now, st.Check.At))
@@ -327,7 +327,7 @@ func checkout(c drift.Checkout, now time.Time) string {
 		return "catalog " + short(revision) + " could not be compared with an upstream" + changes + "; git pull says why"
 	case *c.BehindUpstream > 0:
 		return fmt.Sprintf("the catalog's checkout is %s behind its upstream%s%s; git pull brings it up to date",
-			findings.Count(*c.BehindUpstream, "commit"), heard, changes)
+			words.Count(*c.BehindUpstream, "commit"), heard, changes)
 	case heard == "":
 		return "catalog " + short(revision) + " was not compared with its upstream since it was cloned" + changes + "; " + advice.OnHost("gyrum status --fetch") + " does that"
 	}
@@ -336,16 +336,7 @@ func checkout(c drift.Checkout, now time.Time) string {
 
 // ago returns how long ago a time was.
 func ago(now, t time.Time) string {
-	d := now.Sub(t)
-	for _, unit := range []struct {
-		length time.Duration
-		name   string
-	}{{24 * time.Hour, "day"}, {time.Hour, "hour"}, {time.Minute, "minute"}} {
-		if n := int(d / unit.length); n > 0 {
-			return findings.Count(n, unit.name) + " ago"
-		}
-	}
-	return "just now"
+	return words.Ago(now.Sub(t), 24*time.Hour)
 }
 
 // Finding returns something that does not work, with more lines about it and the command that helps next.

@@ -5,9 +5,9 @@ import (
 	"strings"
 	"time"
 
-	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/util/advice"
+	"gyrum.ai/internal/util/words"
 )
 
 // updates writes the patch level of a host. u may be nil.
@@ -17,7 +17,7 @@ func (s Style) updates(b *strings.Builder, u *drift.Updates, now time.Time) {
 	}
 	line := "Pending updates are unknown: " + strings.TrimSuffix(u.Unknown, ".") + "."
 	if u.Pending != nil && u.Security != nil {
-		line = fmt.Sprintf("%s pending (%d security).", findings.Count(*u.Pending, "update"), *u.Security)
+		line = fmt.Sprintf("%s pending (%d security).", words.Count(*u.Pending, "update"), *u.Security)
 	}
 	if !u.ListsAt.IsZero() {
 		line += " Package lists updated " + ago(now, u.ListsAt) + "."
@@ -71,13 +71,13 @@ func heldBack(u drift.Update) string {
 // nothingPatched summarizes a patch without actions.
 func nothingPatched(p *drift.Patch) string {
 	if n := len(TroubledProjects(p)); n > 0 {
-		return "nothing can be patched, " + findings.Count(n, "project") + " held back or down"
+		return "nothing can be patched, " + words.Count(n, "project") + " held back or down"
 	}
 	if p.Images != nil && len(p.Images.Updates) > 0 {
-		return "nothing can be patched, " + findings.Count(len(p.Images.Updates), "image") + " held back"
+		return "nothing can be patched, " + words.Count(len(p.Images.Updates), "image") + " held back"
 	}
 	if len(p.HeldBack) > 0 {
-		return "nothing can be patched, " + findings.Count(len(p.HeldBack), "update") + " held back"
+		return "nothing can be patched, " + words.Count(len(p.HeldBack), "update") + " held back"
 	}
 	return "nothing to patch"
 }

@@ -6,10 +6,10 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/record/outcome"
 	"gyrum.ai/internal/util/advice"
+	"gyrum.ai/internal/util/words"
 )
 
 // Verdict returns the end of an apply as text: its Aftermath, what it has proved, and whether the host converged.
@@ -192,14 +192,14 @@ func (s Style) counts(executed, after *drift.Report, problems Warnings) (did []s
 	if len(did) == 0 && after.Patch != nil {
 		did = []string{nothingPatched(after.Patch)}
 	} else if len(did) == 0 {
-		resources := findings.Count(after.Stats.ResourcesChecked-pendingMounts(after), "resource")
+		resources := words.Count(after.Stats.ResourcesChecked-pendingMounts(after), "resource")
 		did = []string{"nothing to do, " + resources + " " + problems.unchanged()}
 	}
 	add(pendingMounts(after), outcome.PendingUntilBoot)
 	add(len(after.Deferred), "deferred")
 	add(differences(after), "still not as declared")
 	if n := len(after.Broken()); n > 0 && after.Verdict.Result == "worse" {
-		did = append(did, s.paint(red, findings.Count(n, "new problem")))
+		did = append(did, s.paint(red, words.Count(n, "new problem")))
 	}
 	return did
 }

@@ -3,9 +3,9 @@ package text
 import (
 	"slices"
 
-	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/record/outcome"
+	"gyrum.ai/internal/util/words"
 )
 
 // This file counts problems and notes, and chooses the notes that an apply prints.
@@ -43,10 +43,10 @@ func (n Warnings) unchanged() string {
 // warningCounts returns the parts of a summary, such as "1 problem".
 func (s Style) warningCounts(n Warnings) (parts []string) {
 	if n.Problems > 0 {
-		parts = append(parts, s.paint(red, findings.Count(n.Problems, "problem")))
+		parts = append(parts, s.paint(red, words.Count(n.Problems, "problem")))
 	}
 	if n.Notes > 0 {
-		parts = append(parts, s.paint(yellow, findings.Count(n.Notes, "note")))
+		parts = append(parts, s.paint(yellow, words.Count(n.Notes, "note")))
 	}
 	return parts
 }
@@ -109,5 +109,5 @@ func OmittedNotes(n int) string {
 	if n == 0 {
 		return ""
 	}
-	return findings.Count(n, "note") + " about unchanged roles (-v or a check lists them)\n"
+	return words.Count(n, "note") + " about unchanged roles (-v or a check lists them)\n"
 }

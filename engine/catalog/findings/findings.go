@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/catalog"
+	"gyrum.ai/internal/util/words"
 )
 
 // Formats returns the names of the formats that Write supports.
@@ -52,21 +53,13 @@ func Write(w io.Writer, format, root string, fs []catalog.Finding, rules ...cata
 	return fmt.Errorf("%q is not an output format; choose one of %s", format, strings.Join(Formats(), ", "))
 }
 
-// Count returns a number with its noun, such as "1 host" or "2 hosts".
-func Count(n int, noun string) string {
-	if n != 1 {
-		noun += "s"
-	}
-	return fmt.Sprintf("%d %s", n, noun)
-}
-
 // Concern returns the sentence that a host's manifests have mistakes.
 func Concern(catalog string, mistakes int, host string) string {
 	verb := "concern"
 	if mistakes == 1 {
 		verb = "concerns"
 	}
-	return fmt.Sprintf("the catalog %s has %s that %s host %s", catalog, Count(mistakes, "error"), verb, host)
+	return fmt.Sprintf("the catalog %s has %s that %s host %s", catalog, words.Count(mistakes, "error"), verb, host)
 }
 
 // text writes each finding as "file:line:column: rule: message". The hint follows on a line of its own.
@@ -75,9 +68,9 @@ func text(w io.Writer, root string, fs []catalog.Finding) error {
 	for _, f := range fs {
 		hint := f.Hint
 		f.Hint, f.Pos.File = "", file(root, f)
-		b.WriteString(catalog.OneLine(f.String()) + "\n")
+		b.WriteString(words.Printable(f.String()) + "\n")
 		if hint != "" {
-			b.WriteString("    " + catalog.OneLine(hint) + "\n")
+			b.WriteString("    " + words.Printable(hint) + "\n")
 		}
 	}
 	_, err := io.WriteString(w, b.String())

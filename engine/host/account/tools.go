@@ -10,6 +10,7 @@ import (
 	"gyrum.ai/engine/host"
 	"gyrum.ai/internal/record/fault"
 	"gyrum.ai/internal/util/tool"
+	"gyrum.ai/internal/util/words"
 )
 
 // toolTimeout limits a tool. Each one waits up to fifteen seconds for the lock of the account files, and usermod goes
@@ -164,10 +165,7 @@ func execute(ctx context.Context, argv []string, name string, input io.Reader) e
 	case answer.Exit == 8 && (program == "userdel" || program == "usermod"):
 		return fault.New(fault.Busy, "%s: processes of %s are running; stop them and apply again", program, name)
 	case answer.Exit == 10 || answer.Exit == 1 && strings.Contains(answer.Message, "lock"):
-		return fault.New(fault.Busy, "%s: %s", program, oneLine(answer.Message))
+		return fault.New(fault.Busy, "%s: %s", program, words.OneLine(answer.Message))
 	}
-	return fault.New(fault.Failed, "%s ended with %d: %s", program, answer.Exit, oneLine(answer.Message))
+	return fault.New(fault.Failed, "%s ended with %d: %s", program, answer.Exit, words.OneLine(answer.Message))
 }
-
-// oneLine joins the output of a tool into one line.
-func oneLine(s string) string { return strings.Join(strings.Fields(s), " ") }

@@ -2,6 +2,7 @@ package dpkg
 
 import (
 	"gyrum.ai/internal/util/lazy"
+	"gyrum.ai/internal/util/words"
 	"path"
 	"regexp"
 	"strings"
@@ -17,28 +18,26 @@ var (
 
 // errorLines returns the errors of apt and dpkg with their reasons, and without the other output.
 // If there are none, it returns the last lines.
-func errorLines(words string) string {
-	fetches := failedFetch().FindAllStringSubmatch(words, -1)
+func errorLines(output string) string {
+	fetches := failedFetch().FindAllStringSubmatch(output, -1)
 	var errs string
-	for _, message := range errorMessage().FindAllStringSubmatch(words, -1) {
+	for _, message := range errorMessage().FindAllStringSubmatch(output, -1) {
 		if fetches == nil { // then apt gives the reason as a warning
 			errs += message[1]
 		}
-		errs += oneLine(message[2]) + "\n"
+		errs += words.OneLine(message[2]) + "\n"
 	}
 	if errs == "" {
-		return lastLines(words)
+		return lastLines(output)
 	}
 
 	for _, fetch := range fetches {
-		if !strings.Contains(errs, oneLine(fetch[1])) {
-			errs = oneLine(fetch[0]) + "\n" + errs
+		if !strings.Contains(errs, words.OneLine(fetch[1])) {
+			errs = words.OneLine(fetch[0]) + "\n" + errs
 		}
 	}
 	return lastLines(errs)
 }
-
-func oneLine(text string) string { return strings.Join(strings.Fields(text), " ") }
 
 // progress matches the lines that apt and dpkg also print when everything goes well.
 var progress = lazy.Regexp(`^(Reading |Building |After this operation|Need to get |Get:|Fetched |\(Reading database|Selecting previously |` +

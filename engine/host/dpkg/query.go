@@ -112,7 +112,7 @@ func parse(out string) ([]*entry, error) {
 		if len(f) != len(fields) || f[0] == "" || !strings.HasSuffix(line, "\n") {
 			return nil, fault.New(fault.Unavailable, "dpkg-query printed a line that is not a package record: %.100q", line)
 		}
-		if _, known := words[f[4]]; !known {
+		if _, known := states[f[4]]; !known {
 			return nil, fault.New(fault.Unavailable, "dpkg-query reports an unknown status of %s: %.100q", f[0], f[4])
 		}
 		e := &entry{

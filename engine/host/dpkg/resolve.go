@@ -15,6 +15,7 @@ import (
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/record/fault"
 	"gyrum.ai/internal/system/pkgdb"
+	"gyrum.ai/internal/util/words"
 )
 
 // ParseVersions parses a list of NAME=VERSION.
@@ -289,5 +290,5 @@ func simulateCommand(ctx context.Context, options []string, command string, argu
 // unmet returns the dependencies and conflicts that a failed simulation lists, or else its errors.
 func unmet(a toolResult) string {
 	_, list, _ := strings.Cut(a.out, "have unmet dependencies:")
-	return cmp.Or(oneLine(list), errorLines(a.err))
+	return cmp.Or(words.OneLine(list), errorLines(a.err))
 }

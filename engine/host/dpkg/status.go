@@ -25,9 +25,9 @@ func needsSnapd(preDepends string) bool {
 	return strings.Contains(preDepends, "snapd") && slices.Contains(aptsource.PackageNames(preDepends), "snapd")
 }
 
-// words has dpkg's third words (dpkg(1)) with the flag ok. The first word does not change their meaning; "hold" there
+// states has dpkg's third words (dpkg(1)) with the flag ok. The first word does not change their meaning; "hold" there
 // means held. With the flag reinstreq, every third word means half-installed.
-var words = map[string]struct{ installed, half bool }{
+var states = map[string]struct{ installed, half bool }{
 	"not-installed":    {},
 	"config-files":     {}, // removed, its configuration files remain
 	"half-installed":   {half: true},
@@ -38,8 +38,8 @@ var words = map[string]struct{ installed, half bool }{
 	"installed":        {installed: true},
 }
 
-func (e *entry) installed() bool { return e.flag == "ok" && words[e.status].installed }
-func (e *entry) half() bool      { return e.flag != "ok" || words[e.status].half }
+func (e *entry) installed() bool { return e.flag == "ok" && states[e.status].installed }
+func (e *entry) half() bool      { return e.flag != "ok" || states[e.status].half }
 
 // needsReinstall reports whether files of the package may be missing. Then it must be unpacked again; configuring it
 // is not enough.

@@ -71,7 +71,7 @@ func parseStatus(paragraph string) (*entry, bool) {
 			e.provides = append(e.provides, aptsource.PackageNames(value)...)
 		}
 	}
-	state, known := words[e.status]
+	state, known := states[e.status]
 	whole := e.arch != "" && e.version != "" && !strings.HasPrefix(e.version, "0:") // dpkg writes no epoch that is zero
 	return e, known && e.name != "" && (whole || !state.installed)
 }

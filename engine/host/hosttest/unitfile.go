@@ -70,18 +70,19 @@ func (u *unitFile) read(tree files.Tree, p string) (exists bool, err error) {
 	return true, err
 }
 
-// glob returns the paths whose last element matches the pattern's, sorted. A directory that cannot be opened has no
-// matches, as in glob(3).
+// glob is like filepath.Glob: it returns only paths that exist, and fails only for a cut machine.
 func glob(tree files.Tree, pattern string) ([]string, error) {
-	names, _, err := tree.Names(path.Dir(pattern), 1000)
+	found, err := tree.Glob(pattern)
+	if !files.HasWildcard(pattern) {
+		found[0] = strings.ReplaceAll(pattern, `\\`, `\`)
+		var exists bool
+		if exists, _, err = tree.Exists(found[0]); !exists {
+			found = nil
+		}
+	}
+
 	if errors.Is(err, ErrCut) {
 		return nil, err
-	}
-	var found []string
-	for _, n := range names {
-		if ok, err := path.Match(path.Base(pattern), n); ok && err == nil {
-			found = append(found, path.Join(path.Dir(pattern), n))
-		}
 	}
 	return found, nil
 }

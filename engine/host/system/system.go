@@ -29,7 +29,6 @@ import (
 	"gyrum.ai/internal/effect/unitlog"
 	"gyrum.ai/internal/format/unitfile"
 	"gyrum.ai/internal/record/fault"
-	"gyrum.ai/internal/system/docker"
 	"gyrum.ai/internal/system/files"
 	"gyrum.ai/internal/system/fsys"
 	"gyrum.ai/internal/system/initroot"
@@ -51,6 +50,8 @@ type Options struct {
 	Decrypted map[string][]byte
 	// PackageWait is how long to wait for another program that uses apt or dpkg. The default is that of dpkg.Manager.
 	PackageWait time.Duration
+	// Endpoints are those that may be asked.
+	Endpoints host.Endpoints
 }
 
 // Host is this machine.
@@ -105,12 +106,12 @@ func (h *Host) Reading() host.ReadConfig {
 	return host.ReadConfig{
 		FS: h.tree().FS, Self: h.self, StateDir: h.options.StateDir, Accounts: h.accounts, Firewall: firewallLister{}, Sockets: sockets{},
 		Packages: listedPackages{h.packages}, Units: loggedUnits{Units: h.units}, Secrets: h.secrets,
-		CacheDir: h.options.CacheDir,
-		Labels:   &selinux.Policy{},
-		Mounts:   initMounts{},
-		Programs: jail.Runner{},
-		Docker:   docker.Local(),
-		Prober:   &health.Prober{Helper: askListeners},
+		CacheDir:  h.options.CacheDir,
+		Labels:    &selinux.Policy{},
+		Mounts:    initMounts{},
+		Programs:  jail.Runner{},
+		Endpoints: h.options.Endpoints,
+		Prober:    &health.Prober{Helper: askListeners},
 	}
 }
 

@@ -2,48 +2,21 @@ package document
 
 import (
 	"bytes"
-	"encoding/binary"
 	"fmt"
-	"unicode/utf16"
 	"unicode/utf8"
+
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 )
 
-// UTF8 returns a text file as UTF-8 without a byte order mark. It recognizes UTF-16 by its byte order mark or, as YAML does, by a
-// NUL byte in the first character. Damaged UTF-16 becomes invalid UTF-8 at the same place.
+// UTF8 returns a text file as UTF-8 without a byte order mark. UTF-16 needs such a mark.
 func UTF8(raw []byte) []byte {
-	var order binary.ByteOrder
-	switch {
-	case len(raw) < 2:
-	case raw[0] == 0xff && raw[1] == 0xfe, raw[0] != 0 && raw[1] == 0:
-		order = binary.LittleEndian
-	case raw[0] == 0xfe && raw[1] == 0xff, raw[0] == 0 && raw[1] != 0:
-		order = binary.BigEndian
-	}
-	if order != nil {
-		var text []byte
-		for ; len(raw) >= 2; raw = raw[2:] {
-			r := rune(order.Uint16(raw))
-			if utf16.IsSurrogate(r) {
-				if len(raw) < 4 {
-					break
-				}
-				if r = utf16.DecodeRune(r, rune(order.Uint16(raw[2:]))); r == utf8.RuneError {
-					break
-				}
-				raw = raw[2:]
-			}
-			text = utf8.AppendRune(text, r)
-		}
-		if len(raw) > 0 {
-			text = append(text, 0xff)
-		}
-		raw = text
-	}
-	return bytes.TrimPrefix(raw, []byte("\ufeff"))
+	text, _, _ := transform.Bytes(unicode.BOMOverride(transform.Nop), raw) // damaged UTF-16 becomes U+FFFD
+	return text
 }
 
 // bytes checks what can be checked before parsing: size and characters.
-func (p *parser) bytes(raw []byte) bool {
+func (p *parser) bytes(raw []byte, wasUTF16 bool) bool {
 	switch {
 	case len(raw) > MaxFile:
 		p.Add(1, 1, RuleSyntax, "", fmt.Sprintf("the file has more than %d bytes (8 MiB)", MaxFile), "move long contents into the role's files directory and name them with source, or divide the role into several")
@@ -52,7 +25,7 @@ func (p *parser) bytes(raw []byte) bool {
 		p.Add(1, 1, RuleSyntax, "", fmt.Sprintf("the file has more than %d commas, colons, brackets, dashes and line breaks, and reading it would take too much memory", maxSeparators), "move long contents into the role's files directory and name them with source, or divide the role into several")
 		return false
 	case bytes.HasPrefix(raw, []byte{0}) || len(raw) > 1 && raw[1] == 0:
-		p.Add(1, 1, "R12", "", "the file is neither UTF-8 nor UTF-16", "save it as UTF-8")
+		p.Add(1, 1, "R12", "", "the file is neither UTF-8 nor UTF-16 with a byte order mark", "save it as UTF-8")
 		return false
 	}
 	line, start := 1, 0
@@ -73,6 +46,10 @@ func (p *parser) bytes(raw []byte) bool {
 		switch {
 		case r == utf8.RuneError && n == 1:
 			p.Add(line, 1+utf8.RuneCount(raw[start:i]), "R12", "", fmt.Sprintf("the byte 0x%02x is not UTF-8", c), "save the file as UTF-8")
+			return false
+		case r == utf8.RuneError && wasUTF16:
+			p.Add(line, 1+utf8.RuneCount(raw[start:i]), "R12", "", "a character that is not valid UTF-16",
+				"correct it, and save the file as UTF-8")
 			return false
 		case r == 0xa0 && p.nbsp == 0 && i-start < 200 && (len(bytes.Trim(raw[start:i], " -")) == 0 || raw[i-1] == ':'):
 			p.nbsp = line

@@ -8,6 +8,7 @@ import (
 
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/manifest/schema"
+	"gyrum.ai/internal/util/words"
 )
 
 // The severities of a finding.
@@ -89,7 +90,7 @@ func (r *Report) Add(line, column int, rule, path, message, hint string) {
 	if where := r.where(path); where != "" {
 		message = where + ": " + message
 	}
-	f.Message, f.Hint, f.Path = schema.Conceal(schema.OneLine(message)), schema.Conceal(schema.OneLine(hint)), path
+	f.Message, f.Hint, f.Path = schema.Conceal(words.Printable(message)), schema.Conceal(words.Printable(hint)), path
 	r.Findings = append(r.Findings, f)
 }
 

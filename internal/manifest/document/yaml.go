@@ -84,11 +84,12 @@ func Read(r *Report, raw []byte) *File {
 	}
 	f := &File{Root: &Node{Kind: schema.Map, Line: 1, Column: 1}, Empty: true, Plain: bytes.Equal(raw, text)}
 	p := &parser{Report: r, file: f}
-	if !p.bytes(text) {
+	wasUTF16 := !bytes.HasSuffix(raw, text)
+	if !p.bytes(text, wasUTF16) {
 		return nil
 	}
 	f.source = newSource(string(text))
-	if !bytes.HasSuffix(raw, text) {
+	if wasUTF16 {
 		f.note(1, "the file is UTF-16", "save it as UTF-8")
 	}
 	f.dropVersion()

@@ -3,7 +3,8 @@ package schema
 import (
 	"slices"
 	"strings"
-	"unicode"
+
+	"gyrum.ai/internal/util/words"
 )
 
 // NotPrinted replaces text that may be a secret in messages.
@@ -40,18 +41,7 @@ func Clip(s string) string {
 	if len(s) > 100 {
 		s = strings.ToValidUTF8(s[:100], "") + "…"
 	}
-	return OneLine(s)
-}
-
-// OneLine replaces every character that cannot be printed. Such characters in a text from a file could split a message
-// into several lines or control the terminal.
-func OneLine(s string) string {
-	return strings.Map(func(r rune) rune {
-		if unicode.IsPrint(r) {
-			return r
-		}
-		return '?'
-	}, s)
+	return words.Printable(s)
 }
 
 // Printable returns a key for a message. It hides a key that is not a plain name, because a key in a wrong place can be

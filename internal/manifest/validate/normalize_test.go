@@ -83,7 +83,7 @@ func TestAFormGivesThePlanOfItsTidyForm(t *testing.T) {
 			want := fixture.Plan(t, withRole(t, tidy)).Digest
 			crlf := strings.NewReplacer("\n", "\r\n").Replace
 			for saved, tidy := range map[string]string{typed: tidy, "\ufeff" + crlf(typed): crlf(tidy),
-				utf16Of(binary.LittleEndian, "\ufeff"+typed): tidy, utf16Of(binary.BigEndian, typed): tidy} {
+				utf16Of(binary.LittleEndian, "\ufeff"+typed): tidy, utf16Of(binary.BigEndian, "\ufeff"+typed): tidy} {
 				if fixture.Plan(t, withRole(t, saved)).Digest != want {
 					t.Errorf("another plan for %q", saved)
 				}

@@ -18,8 +18,6 @@ import (
 	"strings"
 	"sync"
 	"time"
-
-	"gyrum.ai/internal/util/testbinary"
 )
 
 // Socket is the path of the daemon's socket.
@@ -61,13 +59,8 @@ type Reader struct {
 	Root string
 }
 
-// Local returns the reader for this machine. In a test binary it returns the zero value, so that no test sees the developer's containers.
-func Local() Reader {
-	if testbinary.IsRunning() {
-		return Reader{}
-	}
-	return Reader{Root: "/"}
-}
+// Local returns the reader for this machine.
+func Local() Reader { return Reader{Root: "/"} }
 
 // Read returns the daemon's condition and its containers. On a host without Docker, it costs one stat. It does not connect unless
 // the daemon runs, because systemd would start it. An error wraps fs.ErrPermission if this user may not use the socket.

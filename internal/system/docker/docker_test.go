@@ -48,9 +48,6 @@ func TestReadKeepsItsFieldsAndNoSecret(t *testing.T) {
 }
 
 func TestAHostWithoutASocketHasNoDocker(t *testing.T) {
-	if docker.Local() != (docker.Reader{}) {
-		t.Fatal("a test could reach this machine's daemon")
-	}
 	for _, r := range []docker.Reader{{}, {Root: t.TempDir()}} {
 		state, err := r.Read(t.Context())
 		if err != nil || state.Daemon != docker.Absent {

@@ -3,9 +3,9 @@
 package compat
 
 import (
-	"slices"
-	"strconv"
 	"strings"
+
+	"golang.org/x/mod/semver"
 )
 
 // Current is the version that these sources become.
@@ -19,23 +19,15 @@ const Oldest = "0.11.0"
 func Before(a, b string) bool { return Compare(a, b) < 0 }
 
 // Compare orders two versions of the form 1.2.3. Any other text is older than all versions.
-func Compare(a, b string) int { return slices.Compare(numbers(a), numbers(b)) }
+func Compare(a, b string) int { return semver.Compare(semantic(a), semantic(b)) }
 
-// numbers returns the three numbers of a version, or nil if the text is not a version.
-func numbers(version string) []int {
-	parts := strings.Split(version, ".")
-	if len(parts) != 3 {
-		return nil
+// semantic returns a version as package semver writes it, or "" if it lacks the form 1.2.3.
+func semantic(version string) string {
+	v := "v" + version
+	if semver.Canonical(v) != v || semver.Prerelease(v) != "" {
+		return ""
 	}
-	all := make([]int, len(parts))
-	for i, part := range parts {
-		number, err := strconv.ParseUint(part, 10, 16)
-		if err != nil {
-			return nil
-		}
-		all[i] = int(number)
-	}
-	return all
+	return v
 }
 
 // OfProgram returns the version that a program belongs to, given what it reports, such as
@@ -62,7 +54,7 @@ func Marker(version string) string { return markerPrefix + version + "/" }
 func Marked(path string) string {
 	rest, hasPrefix := strings.CutPrefix(path, markerPrefix)
 	version, isDirectory := strings.CutSuffix(rest, "/")
-	if hasPrefix && isDirectory && numbers(version) != nil {
+	if hasPrefix && isDirectory && semantic(version) != "" {
 		return version
 	}
 	return ""

@@ -21,6 +21,7 @@ import (
 	"gyrum.ai/engine/catalog/findings"
 	"gyrum.ai/engine/catalog/lint"
 	"gyrum.ai/engine/catalog/owntype"
+	"gyrum.ai/internal/util/words"
 )
 
 // The exit codes of the contract.
@@ -104,7 +105,7 @@ func (t *Tool) check(root, format string, quiet bool, stdout, stderr io.Writer) 
 		return err
 	}
 	if len(found) > 0 {
-		return fmt.Errorf("%s in %s", findings.Count(len(found), "finding"), root)
+		return fmt.Errorf("%s in %s", words.Count(len(found), "finding"), root)
 	}
 	if t.Clean != nil && !quiet {
 		fmt.Fprintln(stderr, t.Clean(c))

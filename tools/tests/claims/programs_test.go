@@ -22,7 +22,7 @@ func TestProgramsDoNotImportTesting(t *testing.T) {
 	for line := range strings.Lines(string(out)) {
 		name, imports, _ := strings.Cut(line, " ")
 		if name != exception && slices.Contains(strings.Fields(imports), "testing") {
-			t.Errorf("%s imports testing: use internal/util/testbinary, or move the code to a test", name)
+			t.Errorf("%s imports testing: pass in what differs, or move the code to a test", name)
 		}
 	}
 }
