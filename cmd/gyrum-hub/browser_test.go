@@ -23,6 +23,7 @@ import (
 	"gyrum.ai/app/protocol/view"
 	"gyrum.ai/app/rollout/filter"
 	"gyrum.ai/engine"
+	"gyrum.ai/internal/util/built"
 	"gyrum.ai/internal/util/poll"
 )
 
@@ -148,12 +149,16 @@ func (b *browser) tab(selector string) {
 	b.t.Fatalf("the tab key does not lead to %s", selector)
 }
 
-// run runs a command line as alice, with a copy of the programs in bin/.
+// run runs a command line as alice, with a copy of the programs.
 func (f *testFleet) run(line string) (string, error) {
 	f.t.Helper()
+	if f.programs == "" {
+		f.programs = built.Programs(f.t, "gyrum", "gyrum-link")
+	}
+
 	dir := f.t.TempDir()
-	if out, err := exec.Command("cp", "../../bin/gyrum", "../../bin/gyrum-link", dir).CombinedOutput(); err != nil {
-		f.t.Fatalf("run make build first: %s", out)
+	if err := os.CopyFS(dir, os.DirFS(f.programs)); err != nil {
+		f.t.Fatal(err)
 	}
 	key := filepath.Join(dir, "key")
 	if err := errors.Join(os.WriteFile(key, f.alice.File(), 0o600), os.WriteFile(key+".pub", []byte(f.alice.Public()+"\n"), 0o600)); err != nil {

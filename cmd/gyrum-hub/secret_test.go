@@ -15,7 +15,7 @@ import (
 
 func TestSecretFetchesHostKeysFromTheCatalogsHub(t *testing.T) {
 	if testing.Short() {
-		t.Skip("runs the programs in bin/")
+		t.Skip("builds and runs the programs")
 	}
 	t.Parallel()
 	const hostKey = "age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p"

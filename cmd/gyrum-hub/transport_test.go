@@ -153,7 +153,7 @@ func newCertificate(t *testing.T, name string) []byte {
 
 func TestHubURLWithoutFingerprint(t *testing.T) {
 	if testing.Short() {
-		t.Skip("runs the programs in bin/")
+		t.Skip("builds and runs the programs")
 	}
 	t.Parallel()
 	f, file := newTestFleet(t, small), filepath.Join(t.TempDir(), "tls.pem")

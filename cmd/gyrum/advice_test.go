@@ -17,16 +17,18 @@ import (
 
 // notOverSSH matches the files whose messages no controller relays, with the reason.
 var notOverSSH = regexp.MustCompile(`_test\.go$|_gen\.go$|/testdata/` +
-	`|^engine/(adopt|agent|bootstrap|catalog/(finding|lint/lint)\.go)` + // adopt's hints are its own; the others are local or reference texts
-	`|^engine/(undo/pending|internal/backend/checkout/update)\.go` + // unit descriptions and a reflog entry
-	`|^cmd/gyrum/internal/[a-z]+/(ansiblerun|chroot|fleetplan|hostagent|hostscan|publish|scaffold|starter|tapes|text/(agent|fleet|metrics))`)
+	`|^app/(discover|adopt/ansible|adopt/ansiblerun)/` + // adopt's hints are its own
+	`|^app/(hub|fleet|protocol|evaluator|change/bootstrap|rehearse/hostscan|author/(scaffold|starter|tapes))/` +
+	`|^app/(agent/\w+|change/chroot|ui/text/(agent|fleet|metrics)\w*)\.go` + // these are local too
+	`|^engine/catalog/(finding|lint/lint)\.go` + // reference texts
+	`|^(engine/undo/pending|internal/backend/checkout/update)\.go`) // unit descriptions and a reflog entry
 
 // Code that runs on a host names a command only through package advice, and gyrum ssh accepts each such command.
 func TestRecommendedCommandsWorkOverSSH(t *testing.T) {
 	local := regexp.MustCompile(`gyrum (status|doctor|pause|confirm|undo|cleanup|check|apply|history|show|untracked|patch|rehearse)\b`)
 	relayed := []string{"check", "cleanup", "doctor", "history", "pause", "printer", "show", "status", "undo", "untracked"}
 	commands := 0
-	for _, dir := range []string{"engine", "plugins", "cmd/gyrum"} {
+	for _, dir := range []string{"cmd/gyrum", "app", "engine", "internal", "plugins"} {
 		err := fs.WalkDir(os.DirFS("../.."), dir, func(file string, _ fs.DirEntry, err error) error {
 			name, inMain := strings.CutPrefix(strings.TrimSuffix(file, ".go"), "cmd/gyrum/")
 			if err != nil || !strings.HasSuffix(file, ".go") || notOverSSH.MatchString(file) || inMain && !strings.Contains(name, "/") && !slices.Contains(relayed, name) {

@@ -2,7 +2,7 @@
 //
 //	gyrum check --catalog examples --host hello
 //
-// This package has the flags, prompts and printing. Its internal packages and package engine do the work.
+// This package has the flags, prompts and printing. The packages in app and engine do the work.
 package main
 
 import (

@@ -25,8 +25,8 @@ func TestEveryReasonIsExplained(t *testing.T) {
 	}
 
 	uses := codesOfCases(t)
-	for _, dir := range []string{"../../plugins", "../../engine", "../../internal/record/problem"} {
-		uses = append(uses, codesOfSources(t, dir)...)
+	for _, dir := range []string{"plugins", "internal", "engine", "app/agent", "app/discover", "app/rehearse"} {
+		uses = append(uses, codesOfSources(t, "../../"+dir)...)
 	}
 	if len(uses) < 300 {
 		t.Fatalf("only %d uses of codes were found", len(uses))
@@ -99,10 +99,10 @@ var (
 	warningCall = regexp.MustCompile(`/plugins/.* (&\{warning Decision\}|warning)$|` +
 		`/host/doubts\.go add$| &\{p defeat\}$`)
 	// codeConstant matches the constants that are codes, each behind its file.
-	codeConstant = regexp.MustCompile(`/engine/.* [rR]eason[A-Z]\w*$`)
+	codeConstant = regexp.MustCompile(`^\.\./\.\./(app|engine|internal)/.* [rR]eason[A-Z]\w*$`)
 	// warningConstant is the same for the codes of warnings, such as the rules whose findings
 	// reach plans.
-	warningConstant = regexp.MustCompile(`/problem/problem\.go |/(inert/inert|manifest/pitfalls)\.go Rule`)
+	warningConstant = regexp.MustCompile(`/drift/problem\.go |/(inert/inert|manifest/pitfalls)\.go Rule`)
 )
 
 // codeIn returns the part of a node that is a reason code, or nil.
@@ -119,7 +119,7 @@ func codeIn(n ast.Node, file string) (code ast.Expr, isWarning bool) {
 			return n.Values[0], isWarning
 		}
 	case *ast.KeyValueExpr:
-		isOfEngine := strings.Contains(file, "/engine/") // its lists of reasons omit the type of each
+		isOfEngine := !strings.HasPrefix(file, "../../plugins/") // its lists of reasons omit the type of each
 		if isOfEngine && nameOf(n.Key) == "Code" {
 			return n.Value, false
 		}

@@ -21,6 +21,7 @@ import (
 	"gyrum.ai/app/author/tapes"
 	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/plugin"
+	"gyrum.ai/internal/util/built"
 	"gyrum.ai/internal/util/poll"
 )
 
@@ -41,10 +42,7 @@ func TestScripts(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	link, err := filepath.Abs("../../bin/gyrum-link")
-	if err != nil {
-		t.Fatal(err)
-	}
+	link := filepath.Join(built.Programs(t, "gyrum-link"), "gyrum-link")
 	testscript.Run(t, testscript.Params{
 		Dir: "testdata/script",
 		Setup: func(e *testscript.Env) error {
@@ -72,24 +70,21 @@ func TestScripts(t *testing.T) {
 	})
 }
 
-// evaluator puts gyrum-eval, which make build has built, beside the gyrum of the scripts. It returns the path of that gyrum.
+// evaluator puts gyrum-eval beside the gyrum of the scripts. It returns the path of that gyrum.
 func evaluator(t *testing.T) string {
-	built, err := filepath.Abs("../../bin/gyrum-eval")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, err = os.Stat(built)
-	isMissing := err != nil && !testing.Short() // the scripts that need it skip under -short
-	if isMissing {
-		t.Fatalf("%v; run make build", err)
-	}
 	own, err := exec.LookPath("gyrum")
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := os.Symlink(built, filepath.Join(filepath.Dir(own), "gyrum-eval")); err != nil {
+	if testing.Short() { // the scripts that need it skip
+		return own
+	}
+
+	link := filepath.Join(filepath.Dir(own), "gyrum-eval")
+	if err := os.Symlink(filepath.Join(built.Programs(t, "gyrum-eval"), "gyrum-eval"), link); err != nil {
 		t.Fatal(err)
 	}
+	t.Cleanup(func() { os.Remove(link) })
 	return own
 }
 

@@ -15,6 +15,7 @@ import (
 	"gyrum.ai/engine/status"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/system/fsys"
+	"gyrum.ai/internal/util/built"
 )
 
 // TestAStatusNeedsNoJournal asks for the status of a host with 1,000 resources and 1,000 recorded runs. It compares processor times with
@@ -48,12 +49,13 @@ func TestAStatusNeedsNoJournal(t *testing.T) {
 	if err := status.Record(fsys.System("/"), state, status.Run{ID: last, At: began}, report, resources, true, true); err != nil {
 		t.Fatal(err)
 	}
+	program := filepath.Join(built.Programs(t, "gyrum"), "gyrum")
 	least := func(args ...string) time.Duration {
 		var times []time.Duration
 		for range 10 {
-			cmd := exec.Command("../../bin/gyrum", args...)
+			cmd := exec.Command(program, args...)
 			if out, err := cmd.CombinedOutput(); err != nil {
-				t.Fatalf("%v\n%s; run make build", err, out)
+				t.Fatalf("%v\n%s", err, out)
 			}
 			times = append(times, cmd.ProcessState.UserTime()+cmd.ProcessState.SystemTime())
 		}

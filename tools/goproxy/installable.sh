@@ -9,7 +9,7 @@ sources=$(packaging/sources)
 rm -rf .cache plugins/dist/*.wasm
 
 # go install passes no -ldflags.
-for file in $(grep -l '^var version = "' cmd/*/*.go cmd/gyrum-eval/*.go cmd/gyrum-link/*.go); do
+for file in $(grep -l '^var version = "' cmd/*/*.go); do
 	sed -e "s/^var version = \".*\"/var version = \"$version\"/" \
 		-e "s/^var sourceSum string/var sourceSum = \"$sources\"/" "$file" >"$file.new"
 	mv "$file.new" "$file"

@@ -35,7 +35,8 @@ type row struct {
 
 // load reads engine/host. Tests use the overlay to replace or add files, by absolute path.
 func load(root string, overlay map[string][]byte) (*source, error) {
-	pkgs, err := packages.Load(&packages.Config{Mode: packages.LoadSyntax, Dir: root, Overlay: overlay}, "./engine/host/...", "./engine/internal/...")
+	config := &packages.Config{Mode: packages.LoadSyntax, Dir: root, Overlay: overlay}
+	pkgs, err := packages.Load(config, "./engine/host/...", "./internal/...")
 	if err != nil {
 		return nil, err
 	}

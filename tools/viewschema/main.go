@@ -40,7 +40,7 @@ func generate(root string) (map[string][]byte, error) {
 		}
 		return nil
 	}}
-	for _, dir := range []string{"fleet", "engine"} {
+	for _, dir := range []string{"app/protocol", "app/fleet/member", "app/rollout/filter", "engine", "internal/drift"} {
 		if err := r.AddGoComments("gyrum.ai", path.Join(root, dir)); err != nil {
 			return nil, err
 		}

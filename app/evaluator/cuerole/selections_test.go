@@ -14,6 +14,7 @@ import (
 
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/catalog/evaluate"
+	"gyrum.ai/internal/util/built"
 )
 
 const (
@@ -214,12 +215,8 @@ func TestSelectionsGrowLinearly(t *testing.T) {
 	}
 }
 
-// BenchmarkSelections needs make build.
 func BenchmarkSelections(b *testing.B) {
-	program, err := filepath.Abs("../../../bin/gyrum-eval")
-	if err != nil {
-		b.Fatal(err)
-	}
+	program := filepath.Join(built.Programs(b, "gyrum-eval"), "gyrum-eval")
 	for name, declarations := range largeSelections {
 		for _, n := range []int{1000, 10000} {
 			b.Run(fmt.Sprint(name, "/", n), func(b *testing.B) {

@@ -17,7 +17,7 @@ func TestDurationsWithDays(t *testing.T) {
 	}
 }
 
-func FuzzParse(f *testing.F) {
+func FuzzParseDuration(f *testing.F) {
 	f.Add("1d12h")
 	f.Add("-90s")
 	f.Add("106751d23h")

@@ -27,7 +27,9 @@ func Programs(repository, commit string) (string, error) {
 		cd "$build"
 		tar xf source.tar
 		go run -trimpath -buildvcs=false ./tools/pluginbuild -q
-		go build -trimpath -buildvcs=false -o out/bin/ ./cmd/gyrum ./cmd/gyrum-hub ./fleet/gyrum-link ./bundle/gyrum-eval
+		programs=./cmd/...
+		[ -e go.mod ] || programs='./cmd/gyrum ./cmd/gyrum-hub ./fleet/gyrum-link ./bundle/gyrum-eval' # up to 0.11.0
+		go build -trimpath -buildvcs=false -o out/bin/ $programs
 		mv packaging out
 		mv -T out "$DIR" || test -d "$DIR"`)
 	cmd.Dir = repository

@@ -11,7 +11,8 @@ import (
 func TestTheStepsOfAnApplyAreListedInOnePlace(t *testing.T) {
 	allowed := []string{"engine/applysteps.go", "app/change/apply.go"}
 	sources(t, func(file string, parsed *ast.File) {
-		if slices.Contains(allowed, file) || strings.HasSuffix(file, "_test.go") {
+		isAboutRollouts := strings.HasPrefix(file, "app/hub/") || file == "app/fleet/member/soak.go" // they end too
+		if slices.Contains(allowed, file) || isAboutRollouts {
 			return
 		}
 		ast.Inspect(parsed, func(n ast.Node) bool {

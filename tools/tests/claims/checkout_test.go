@@ -17,5 +17,5 @@ func TestOneRuleJudgesAnOldCheckout(t *testing.T) {
 		if relatesCommits && !slices.Contains(allowed, file) {
 			t.Errorf("%s has %q: use catalog.History", file, text)
 		}
-	}, productModules...)
+	}, productDirectories...)
 }

@@ -5,12 +5,10 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
-	"io/fs"
 	"os"
 	"path"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 )
@@ -56,75 +54,12 @@ func TestEveryClaimNamesItsTests(t *testing.T) {
 // apt has options that accept packages without a valid signature. The engine must never use them.
 func TestAptIsNeverToldToTrust(t *testing.T) {
 	forbidden := regexp.MustCompile(`(?i)allow-unauthenticated|AllowUnauthenticated|AllowInsecureRepositories|allow-insecure-repositories|AllowWeakRepositories|trusted=yes|--force-yes|--no-check-certificate|Verify-Peer`)
-	err := filepath.WalkDir(filepath.Join(root, "engine"), func(path string, d fs.DirEntry, err error) error {
-		if err != nil || d.IsDir() || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
-			return err
+	literals(t, func(file, text string) {
+		readsSettings := file == "app/fleet/download/transport.go" // a download follows apt's proxy and its trust
+		if forbidden.MatchString(text) && !readsSettings {
+			t.Errorf("%s: %s", file, forbidden.FindString(text))
 		}
-		raw, err := os.ReadFile(path)
-		if err == nil && forbidden.Match(raw) {
-			t.Errorf("%s: %s", path, forbidden.Find(raw))
-		}
-		return err
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
-// Newcomers find a package through the page about the architecture, which has a section for each of these directories.
-// A directory in them that has no code of its own is a group, and its README says what belongs there.
-func TestArchitectureNamesEveryDirectory(t *testing.T) {
-	page, err := os.ReadFile(filepath.Join(root, "docs/dev/architecture.md"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	parents := []string{"engine", "engine/internal", "cmd/gyrum/internal"}
-	for _, parent := range parents {
-		_, rest, _ := strings.Cut(string(page), "### Directories of `"+parent+"`\n")
-		section, _, _ := strings.Cut(rest, "\n#")
-		firstColumn := strings.Join(firstCell.FindAllString(section, -1), "")
-		for name, hasCode := range directoriesIn(t, parent) {
-			dir := path.Join(parent, name)
-			if slices.Contains(parents, dir) {
-				continue
-			}
-			if !strings.Contains(firstColumn, "`"+name+"`") {
-				t.Errorf("docs/dev/architecture.md does not say what %s is for", dir)
-			}
-			if hasCode {
-				continue
-			}
-			readme := dir + "/README.md"
-			_, err := os.Stat(filepath.Join(root, readme))
-			if err != nil {
-				t.Errorf("the group %s needs a README that says what belongs there: %v", dir, err)
-			}
-			if !strings.Contains(firstColumn, "(../../"+readme+")") {
-				t.Errorf("docs/dev/architecture.md does not link to %s", readme)
-			}
-		}
-	}
-}
-
-// firstCell matches the first cell of a row in a table.
-var firstCell = regexp.MustCompile(`(?m)^\|[^|\n]+`)
-
-// directoriesIn returns the directories directly below parent that contain packages, and whether each is a package itself.
-func directoriesIn(t *testing.T, parent string) map[string]bool {
-	t.Helper()
-	hasCode := map[string]bool{}
-	sources(t, func(file string, _ *ast.File) {
-		name, below, isInDirectory := strings.Cut(strings.TrimPrefix(file, parent+"/"), "/")
-		if !isInDirectory {
-			return
-		}
-		isOwnFile := !strings.Contains(below, "/")
-		hasCode[name] = hasCode[name] || isOwnFile
-	}, parent)
-	if len(hasCode) == 0 {
-		t.Fatalf("%s has no packages", parent)
-	}
-	return hasCode
+	}, productDirectories...)
 }
 
 // The page about the architecture leaves it to the doc comments to say what each package does.

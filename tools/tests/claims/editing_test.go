@@ -55,18 +55,18 @@ func TestYAMLHasOneEditor(t *testing.T) {
 		if selects(parsed, `^yaml\.(Marshal|NewEncoder)$`) {
 			encoding = append(encoding, file)
 		}
-	}, productModules...)
+	}, productDirectories...)
 	findsField := regexp.MustCompile(`\^(roles|version|resources|values|machine|expect):|content:\\s`)
 	literals(t, func(file, text string) {
 		if findsField.MatchString(text) {
 			matching = append(matching, file)
 		}
-	}, productModules...)
+	}, productDirectories...)
 
 	onlyIn(t, cutting, nil, "cuts YAML into lines: use document.Update")
 	onlyIn(t, matching, nil, "searches the text of YAML for a field: use document.Update")
 	onlyIn(t, encoding, []string{ // these write only new text
-		"app/discover/manifest.go",
+		"app/discover/role/resource.go",
 		"app/change/bootstrap/cloudinit.go",
 		"internal/backend/compose/resolved.go",
 		"engine/undo/undo.go",
@@ -101,7 +101,7 @@ func TestLinesHaveOneDiff(t *testing.T) {
 		if imports(parsed, `^"(github\.com|golang\.org|gopkg\.in)/.*diff`) {
 			importing = append(importing, file)
 		}
-	}, productModules...)
+	}, productDirectories...)
 
 	onlyIn(t, comparing, []string{
 		"internal/util/linediff/linediff.go",

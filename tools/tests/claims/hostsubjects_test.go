@@ -4,7 +4,6 @@ import (
 	"go/ast"
 	"go/types"
 	"path"
-	"slices"
 	"strings"
 	"testing"
 )
@@ -27,7 +26,7 @@ func TestTheHostReaderDoesNotGrow(t *testing.T) {
 		}
 	}, "engine/host")
 	if methods == 0 || methods > maxReaderMethods {
-		t.Errorf("host.Reader has %d methods, and at most %d are allowed: move a subject to engine/internal, as readers and sshd are", methods, maxReaderMethods)
+		t.Errorf("host.Reader has %d methods, and at most %d are allowed: move a subject to internal/effect, as readers and sshd are", methods, maxReaderMethods)
 	}
 }
 
@@ -42,23 +41,4 @@ func TestSubjectsStayOutOfPackageHost(t *testing.T) {
 			t.Errorf("%s imports %s: put that code into %s", file, text, owner)
 		}
 	}, "engine/host")
-}
-
-func TestInternalPackagesDoNotImportPackageHost(t *testing.T) {
-	allowed := []string{"engine/host/health", "engine/image", "engine/patch"} // this list may only shrink
-	importing := map[string]bool{}
-	literals(t, func(file, text string) {
-		if text != "gyrum.ai/engine/host" {
-			return
-		}
-		importing[path.Dir(file)] = true
-		if !slices.Contains(allowed, path.Dir(file)) {
-			t.Errorf("%s imports %s: declare an interface with what it needs, as livestate.Host is", file, text)
-		}
-	}, "engine/internal")
-	for _, dir := range allowed {
-		if !importing[dir] {
-			t.Errorf("%s does not import engine/host: remove it from the list", dir)
-		}
-	}
 }

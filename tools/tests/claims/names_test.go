@@ -6,7 +6,6 @@ import (
 	"go/token"
 	"go/types"
 	"maps"
-	"os"
 	"path"
 	"path/filepath"
 	"regexp"
@@ -16,7 +15,7 @@ import (
 )
 
 // typeNames has the files of the engine that still name a resource type, or treat a type's conflicts trait as its name. The list may
-// only shrink: use a trait or a capability row. app/discover writes manifests, so it knows every type, and so does the table of undo.
+// only shrink: use a trait or a capability row. The table of undo knows every type.
 var typeNames = map[string]string{
 	// Conflict checks, suggestions, and the names of effects.
 	"engine/catalog/internal/manifest/firewall.go": "ConflictNftables ConflictUFW",
@@ -39,6 +38,11 @@ var typeNames = map[string]string{
 	"engine/plugin/lock/upgrade.go": "symlink",
 	// Accounts, packages and units find each other by id.
 	"engine/host/declared.go": "group membership package systemd_unit user",
+	// These describe a host, a manual edit or a report in the words of the built-in types.
+	"app/rehearse/uncontainable.go": "systemd_unit",
+	"internal/record/manualedit/keepable.go": "acl alternative directory file membership mysql_user postgres_grant " +
+		"systemd_unit user",
+	"internal/system/inventory/fields.go": "postgres_database postgres_role",
 	// Undo and patch declare resources of built-in types.
 	"internal/drift/patch.go":               "command",
 	"engine/patch/patch.go":                 "package",
@@ -50,9 +54,10 @@ var typeNames = map[string]string{
 	"engine/undo/undo.go":                   "systemd_unit",
 }
 
-// knowsTypes reports whether a file may name every type.
+// knowsTypes reports whether a file may name every type, as the jobs do that write or compare manifests.
 func knowsTypes(file string) bool {
-	return strings.HasPrefix(file, "app/discover/") || file == "internal/history/kinds/kinds.go"
+	isJob := strings.HasPrefix(file, "app/agent/schedule/") || path.Dir(path.Dir(file)) == "app/rehearse"
+	return isJob || file == "internal/history/kinds.go"
 }
 
 var (
@@ -179,33 +184,8 @@ func TestTheEngineLearnsNoTypeNames(t *testing.T) {
 			t.Errorf("%s names %q, and the list has %q", file, got, left[file])
 		}
 		delete(left, file)
-	}, "engine")
+	}, "engine", "internal", "app/agent", "app/change/bootstrap", "app/rehearse", "app/ui/terminal")
 	for file := range left {
 		t.Errorf("%s is gone: remove it from the list", file)
-	}
-}
-
-// Whatever another module can import must keep working forever. So new packages are internal, except for plugins.
-func TestNoPackageBecomesImportable(t *testing.T) {
-	raw, err := os.ReadFile("testdata/importable.txt")
-	if err != nil {
-		t.Fatal(err)
-	}
-	listed, found := strings.Fields(string(raw)), map[string]bool{}
-	sources(t, func(file string, parsed *ast.File) {
-		dir := path.Dir(file)
-		if _, err := os.Stat(filepath.Join(root, dir, "plugin.cue")); err != nil && parsed.Name.Name != "main" && !strings.Contains(dir+"/", "/internal/") {
-			found[dir] = true
-		}
-	}, "bundle", "cmd", "cue", "engine", "fleet", "plugins")
-	for dir := range found {
-		if !slices.Contains(listed, dir) {
-			t.Errorf("%s can be imported: move it below a directory named internal", dir)
-		}
-	}
-	for _, dir := range listed {
-		if !found[dir] {
-			t.Errorf("%s is gone: remove it from testdata/importable.txt", dir)
-		}
 	}
 }

@@ -11,7 +11,7 @@ import (
 func TestTheNextBootIsTestedOnce(t *testing.T) {
 	callers := map[string][]string{
 		"LoadBoot":         {"app/change/loginpath/bootfirewall.go"},
-		"LoginAfterReboot": {"engine/sshaccess.go", "engine/host/sshaccess.go"},
+		"LoginAfterReboot": {"engine/judge/sshaccess.go", "engine/host/sshaccess.go"},
 	}
 	sources(t, func(file string, parsed *ast.File) {
 		for n := range ast.Preorder(parsed) {
@@ -20,12 +20,12 @@ func TestTheNextBootIsTestedOnce(t *testing.T) {
 				t.Errorf("%s uses %s: use loginpath.ObserveBoot, or the test login", file, call.Sel.Name)
 			}
 		}
-	}, productModules...)
+	}, productDirectories...)
 
 	// Whoever follows a packet through a loaded rule set has to know this hook.
 	literals(t, func(file, text string) {
 		if text == "ingress" && path.Dir(file) != "internal/system/packetfilter" {
 			t.Errorf("%s has %q: use internal/system/packetfilter", file, text)
 		}
-	}, productModules...)
+	}, productDirectories...)
 }

@@ -9,14 +9,14 @@ import (
 	"testing"
 )
 
-// productModules are the directories with the code of the programs.
-var productModules = []string{"internal", "engine", "app", "cmd"}
+// productDirectories are the directories with the code of the programs.
+var productDirectories = []string{"internal", "engine", "app", "cmd"}
 
 // Whoever wants to parse one of these sources has to name it. So a second parser shows here.
 func TestEachSourceOfHostFactsHasOneReader(t *testing.T) {
 	type literal struct{ file, text string }
 	var all []literal
-	literals(t, func(file, text string) { all = append(all, literal{file, text}) }, productModules...)
+	literals(t, func(file, text string) { all = append(all, literal{file, text}) }, productDirectories...)
 
 	for _, c := range []struct {
 		literal, use string
@@ -25,7 +25,7 @@ func TestEachSourceOfHostFactsHasOneReader(t *testing.T) {
 	}{
 		{`mountinfo$|^/proc/.*mounts$`, "internal/format/mounttab", []string{"internal/format/mounttab"}},
 		{`^/etc/fstab$`, "mounttab.Fstab", []string{"internal/format/mounttab",
-			"internal/format/systemdpath"}}, // it lists the inputs of systemd's generators
+			"internal/format/unitfile"}}, // it lists the inputs of systemd's generators
 		{`^/proc/net/`, "internal/format/procnet", []string{"internal/format/procnet"}},
 		{`^/etc/(passwd|group|g?shadow)-?$`, "internal/format/passwd", []string{"internal/format/passwd",
 			"engine/host/hosttest"}}, // it models the tools that write these files
@@ -73,7 +73,7 @@ func TestSmallHelpersAreNotWrittenAgain(t *testing.T) {
 				t.Errorf("%s declares %s: use internal/util/lazy", file, f.Name)
 			}
 		}
-	}, productModules...)
+	}, productDirectories...)
 }
 
 func returnsOnly(f *ast.FuncDecl, typ string) bool {

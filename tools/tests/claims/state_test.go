@@ -34,7 +34,7 @@ func TestStateHasOneStore(t *testing.T) {
 				}
 			}
 		}
-	}, productModules...)
+	}, productDirectories...)
 
 	for _, c := range []struct {
 		use, instead string
@@ -52,7 +52,7 @@ func TestStateHasOneStore(t *testing.T) {
 			"engine/catalog/lint", "engine/catalog/internal/pin", "app/author/starter", "app/author/secrets", // a catalog
 			"app/author/typeset",
 			"internal/system/own", "app/author/tapes", "app/agent/schedule", // tapes, reports and metrics
-			"app/fleet/orders", "app/ssh/remote", "app/fleet/member", // queues, uploads and signers
+			"app/fleet/hostagent", "app/ssh/remote", "app/fleet/member", // queues, uploads and signers
 			"cmd/gyrum-hub", "app/hub/keys",
 		}},
 		{`^"/?[a-z][a-z-]*\.json"$`, "declare the file in internal/record/state", []string{

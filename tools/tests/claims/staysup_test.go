@@ -11,7 +11,8 @@ import (
 )
 
 // observersOfServices are the packages that watch services, and internal/record/verdict itself.
-var observersOfServices = []string{"engine/host/systemd", "engine/doctor", "app/rebuild", "internal/system/docker", "internal/record/verdict"}
+var observersOfServices = []string{"engine/host/systemd", "internal/system/sdbus", "engine/doctor",
+	"app/rebuild", "internal/system/docker", "internal/record/verdict"}
 
 // A second answer to "does this service stay up?" needs a limit for the number of restarts, or for the length of a run.
 func TestWhetherAServiceStaysUpHasOneAnswer(t *testing.T) {
@@ -29,7 +30,7 @@ func TestWhetherAServiceStaysUpHasOneAnswer(t *testing.T) {
 				t.Errorf("%s has the limit %s: add an occasion to internal/record/verdict/limits.go, and ask verdict.Stays", file, limit)
 			}
 		}
-	}, productModules...)
+	}, productDirectories...)
 }
 
 var (

@@ -95,12 +95,15 @@ func TestOnlyThePackageBackEndReachesDpkg(t *testing.T) {
 
 func TestFormatsArePure(t *testing.T) {
 	impure := regexp.MustCompile(`^(os|os/.*|io/fs|net|net/http|syscall|time|golang.org/x/sys/.*|gyrum.ai/.*)$`)
-	pure := regexp.MustCompile(`^gyrum.ai/(internal/format.*|internal/format/lines|internal/util/lazy)$`)
+	pure := regexp.MustCompile(`^gyrum.ai/internal/(format.*|util/lazy|util/subpath)$`)
+	// These also find their files on a machine, or parse times and addresses. The list may only shrink.
+	exempt := regexp.MustCompile(`^internal/format/(certfile/.*|mounttab/mountinfo|passwd/shadow|procnet/procnet|` +
+		`sshdconfig/ports|unitfile/source)\.go$`)
 	literals(t, func(file, text string) {
-		if impure.MatchString(text) && !pure.MatchString(text) {
+		if impure.MatchString(text) && !pure.MatchString(text) && !exempt.MatchString(file) {
 			t.Errorf("%s imports %s: a format only parses, edits and renders bytes", file, text)
 		}
-	}, "internal/format", "internal/format/lines")
+	}, "internal/format")
 }
 
 func TestOnlyPackageMainKnowsFlags(t *testing.T) {

@@ -31,7 +31,7 @@ func TestProgramsAreAskedThroughOnePackage(t *testing.T) {
 				}
 			}
 		}
-	}, productModules...)
+	}, productDirectories...)
 }
 
 func TestSystemdHasOneRunnerAndEachLanguageOneQuoter(t *testing.T) {
@@ -60,7 +60,7 @@ func TestSystemdHasOneRunnerAndEachLanguageOneQuoter(t *testing.T) {
 			if !slices.Contains(c.allowed, file) && !slices.Contains(c.allowed, path.Dir(file)) {
 				t.Errorf("%s has %q: use %s", file, text, c.use)
 			}
-		}, productModules...)
+		}, productDirectories...)
 		for _, name := range c.allowed {
 			if !used[name] {
 				t.Errorf("%s does not match %s: remove it from the list", name, c.literal)

@@ -24,5 +24,5 @@ func TestTheSettingForUndosHasOneReader(t *testing.T) {
 			}
 			return true
 		})
-	}, productModules...)
+	}, productDirectories...)
 }

@@ -11,7 +11,7 @@ import (
 func TestUnitFilesHaveOneReader(t *testing.T) {
 	type literal struct{ file, text string }
 	var all []literal
-	literals(t, func(file, text string) { all = append(all, literal{file, text}) }, productModules...)
+	literals(t, func(file, text string) { all = append(all, literal{file, text}) }, productDirectories...)
 
 	for _, c := range []struct {
 		literal string
@@ -22,7 +22,7 @@ func TestUnitFilesHaveOneReader(t *testing.T) {
 		{`^\.d/(\[\^\.\])?\*\.conf$`, []string{
 			"engine/host/hosttest",      // it models systemd, independently of the code that it tests
 			"app/change/loginpath",      // the drop-ins of networkd
-			"internal/effect/layers",    // those of fail2ban
+			"internal/effect/overrides", // those of fail2ban
 			"engine/host/systemd",       // it names drop-ins that nobody has declared, without reading them
 			"internal/backend/nftables", // so does this
 		}},

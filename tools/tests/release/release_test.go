@@ -99,7 +99,7 @@ func TestGoInstallOfARelease(t *testing.T) {
 		"HTTP_PROXY="+discovery.URL, "HTTPS_PROXY="+discovery.URL, "NO_PROXY=", "no_proxy=", "GIT_ALLOW_PROTOCOL=file",
 		"GONOPROXY=gyrum.ai", "GOINSECURE=gyrum.ai", "GOMODCACHE="+work+"/modules", "GOBIN="+work+"/bin")
 	s.run(`cd $W; git config --global url.file://$W/.insteadOf https://git.invalid/
-		for p in cmd/gyrum cmd/gyrum-hub cmd/gyrum-eval cmd/gyrum-link; do go install gyrum.ai/$p@v1.999.0; done
+		go install gyrum.ai/cmd/...@v1.999.0
 		for program in bin/*; do $program --version; done`, "gyrum 1.999.0\n", "gyrum-hub 1.999.0\n", "gyrum-eval 1.999.0\n", "gyrum-link 1.999.0\n")
 	s.run(`mkdir $W/embed; cd $W/embed; cp "$SOURCE"/examples/embed/main.go .; go mod init example.invalid/embed
 		go get gyrum.ai@v1.999.0; go mod tidy; go run . $W/c t`, "write directory:"+work+"/made")
