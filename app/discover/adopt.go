@@ -1,8 +1,8 @@
 // Package discover writes the first manifests for a machine that people or other tools have set up. It finds what somebody changed
 // since Debian was installed, and returns a role for each application: its package, its files, its units.
 //
-//	m, err := adopt.Read(ctx, adopt.Host{Root: "/", Run: run})
-//	roles := m.Survey(adopt.Declared{}).Roles
+//	m, err := discover.Read(ctx, discover.Host{Root: "/", Run: run})
+//	roles := m.Survey(discover.Declared{}).Roles
 //
 // The package reads the machine. Write stores what it found in a catalog. Only StoreSecrets writes to the machine: values that must
 // not be in a catalog.

@@ -10,7 +10,7 @@ import (
 
 // The manual is the only source of the terms that gyrum explain knows.
 func TestReferenceTermsAreThoseOfTheManual(t *testing.T) {
-	const file = "internal/ui/explain/terms.txt"
+	const file = "../../app/author/explain/terms.txt"
 	want := termsOfTheManual(t)
 	if *update {
 		if err := os.WriteFile(file, []byte(want), 0o644); err != nil {

@@ -398,7 +398,7 @@ func (u *Units) ResetFailed(_ context.Context, name string) error {
 	return nil
 }
 
-// Sleep advances the model's time without waiting, in place of systemd.Sleep.
+// Sleep advances the model's time without waiting, in place of sdbus.Sleep.
 func (u *Units) Sleep(context.Context, time.Duration) {
 	if u.Slept != nil {
 		u.Slept()

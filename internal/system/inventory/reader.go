@@ -36,7 +36,7 @@ func All() []Part {
 	return []Part{Packages, Accounts, UnitFiles, Units, Ports, Firewall, UFW, Postgres, Instances, Containers}
 }
 
-// Reader reads the facts of one host. adopt.Host.Reader returns one with the engine's back ends.
+// Reader reads the facts of one host. discover.Host.Reader returns one with the engine's back ends.
 type Reader struct {
 	// Root is the directory of the host's files, / for this machine.
 	Root string
