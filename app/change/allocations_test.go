@@ -8,6 +8,7 @@ import (
 	"gyrum.ai/app/change/changetest"
 	"gyrum.ai/engine"
 	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/util/built"
 	"gyrum.ai/plugins"
 )
 
@@ -33,6 +34,7 @@ func TestAllocationsForEachFile(t *testing.T) {
 
 // costOfFiles applies and checks some files on a new machine, with the settings of a new catalog.
 func costOfFiles(t *testing.T, cache string, files int) cost {
+	built.NeedModules(t)
 	store, err := engine.OpenPlugins(plugins.Modules(), cache, nil)
 	if err != nil {
 		t.Fatal(err)

@@ -21,6 +21,7 @@ import (
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/engine/plugin"
 	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/util/built"
 )
 
 // adoptAll is how the tests adopt a machine. A new catalog must pass lint, converge on a blank host in memory, and have no warning there.
@@ -66,6 +67,7 @@ func must[T any](value T, err error) T {
 // lintedCatalog writes the roles of the host t into a new catalog, and returns its directory.
 func lintedCatalog(t *testing.T, roles []*Role) string {
 	t.Helper()
+	built.NeedModules(t)
 	dir := t.TempDir()
 	root := must(os.OpenRoot(dir))
 	defer root.Close()
@@ -92,6 +94,7 @@ var modelTypes = []string{"package", "group", "user", "membership", "ssh_key", "
 
 func expectConvergence(t *testing.T, dir string, roles []*Role, blank *hosttest.Host) {
 	t.Helper()
+	built.NeedModules(t)
 	root := must(os.OpenRoot(dir))
 	defer root.Close()
 	var selection plan.Selection

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"gyrum.ai/engine/plugin"
+	"gyrum.ai/internal/util/built"
 )
 
 // withUnits makes systemd report some more running units, each as its name and further properties.
@@ -119,6 +120,7 @@ func TestUnitsThatReadEachOthersFilesFollowBoth(t *testing.T) {
 }
 
 func TestAnAlternativeFollowsThePackageOfItsChoice(t *testing.T) {
+	built.NeedModules(t)
 	h := machine(t, withPackages(map[string]string{"/var/lib/dpkg/info/acl.list": "/usr/bin/getfacl\n", "/var/lib/dpkg/info/vim.list": "/usr/bin/vim.basic\n"}, "acl", "vim"))
 	m := must(Read(t.Context(), h))
 	m.host.Types = []*plugin.Manifest{must(plugin.ParseManifest(must(os.ReadFile("../../plugins/dist/alternative.json"))))}

@@ -14,6 +14,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"gyrum.ai/internal/util/built"
 )
 
 // evil has an escape sequence, control characters of both sets, marks that change the writing direction, and bytes that are not
@@ -66,6 +68,7 @@ func TestNoArgumentControlsTheTerminal(t *testing.T) {
 
 // A catalog, its files, the host's files, the journal and a tape have the text wherever it can stand.
 func TestNothingThatIsReadControlsTheTerminal(t *testing.T) {
+	built.NeedModules(t)
 	dir := t.TempDir()
 	catalog, state, host := filepath.Join(dir, "c"+evil), filepath.Join(dir, "state"), filepath.Join(dir, "h"+evil)
 	write := func(name, text string) {

@@ -208,6 +208,7 @@ func openPTY() (master, terminal *os.File, err error) {
 
 // scriptCache returns a folder for the program's cache. It is kept between runs, so that plugins are compiled only once.
 func scriptCache(t *testing.T) string {
+	built.NeedModules(t)
 	dir, err := os.UserCacheDir()
 	if err == nil {
 		dir = filepath.Join(dir, "gyrum-tests")

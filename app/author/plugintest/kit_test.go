@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"gyrum.ai/engine/plugin"
+	"gyrum.ai/internal/util/built"
 	"gyrum.ai/plugins"
 )
 
@@ -20,11 +21,9 @@ func TestMain(m *testing.M) {
 
 // TestABuiltPlugin tries one with its own cases, and with a case that it does not meet.
 func TestABuiltPlugin(t *testing.T) {
+	built.NeedModules(t)
 	if testing.Short() {
 		t.Skip("compiles a plugin several times")
-	}
-	if _, err := plugins.Modules().Open("directory.observe.wasm"); err != nil {
-		t.Fatalf("%v: run make plugins", err)
 	}
 	cache := t.TempDir()
 	result, err := Try(t.Context(), "directory", plugins.Modules(), os.DirFS("../../../plugins/directory/testdata/cases"), cache, plugin.ProgramsOwn())
@@ -126,6 +125,7 @@ func TestAModuleThatIsHopeless(t *testing.T) {
 
 // One that goes on for longer than anything should is stopped with a verdict, wherever it is.
 func TestATrialComesToAnEnd(t *testing.T) {
+	built.NeedModules(t)
 	cases := os.DirFS("../../../plugins/directory/testdata/cases")
 	for _, maxDuration := range []time.Duration{time.Nanosecond, 300 * time.Millisecond} {
 		result, err := try(t.Context(), "directory", plugins.Modules(), cases, "", plugin.DefaultLimits(), maxDuration)

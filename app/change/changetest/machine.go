@@ -33,6 +33,7 @@ import (
 	"gyrum.ai/internal/system/docker"
 	"gyrum.ai/internal/system/files"
 	"gyrum.ai/internal/system/secret"
+	"gyrum.ai/internal/util/built"
 	"gyrum.ai/plugins"
 )
 
@@ -83,6 +84,7 @@ type Machine struct {
 // Plugins opens gyrum's resource types for the machines of one test. Call it inside the test's synctest bubble.
 func Plugins(t testing.TB) *plugin.Store {
 	t.Helper()
+	built.NeedModules(t)
 	cache, err := os.UserCacheDir()
 	if err != nil {
 		cache = t.TempDir()
