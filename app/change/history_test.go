@@ -38,6 +38,7 @@ func init() { seed.Rapid() }
 //     overruled.
 //  6. No undo changes what a later successful apply has left, unless it is overruled.
 func TestAHostDependsOnItsCatalogAndNotOnItsHistory(t *testing.T) {
+	changetest.NeedRoot(t)
 	store := changetest.Plugins(t)
 	switch {
 	case seed.Full():

@@ -41,6 +41,7 @@ func (b *bench) answering(q change.Request, see func(*change.Outcome)) result {
 }
 
 func TestAnUndoOfLaterWorkNeedsConsent(t *testing.T) {
+	changetest.NeedRoot(t)
 	onServer(t, annsRule, func(b *bench) {
 		ann := lines(entry{kind: "guest", name: "ann"})
 		first := b.converge("", ann).run()

@@ -296,6 +296,10 @@ func TestPruning(t *testing.T) {
 	store := changetest.Plugins(t)
 	for _, name := range fewerIfShort(t, slices.Sorted(maps.Keys(pruneStories))) {
 		t.Run(name, func(t *testing.T) {
+			if slices.Contains(pruneStories[name], "role a: "+withParents) { // a new parent belongs to root
+				changetest.NeedRoot(t)
+			}
+
 			s := newSite(t, store)
 			for _, step := range pruneStories[name] {
 				t.Log(step)

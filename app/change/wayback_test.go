@@ -210,6 +210,7 @@ func TestNothingChangesWithoutTheCopyForItsUndo(t *testing.T) {
 }
 
 func TestAFailedApplyPutsBackWhatHadToGoFirst(t *testing.T) {
+	changetest.NeedRoot(t)
 	onServer(t, annsRule, func(b *bench) {
 		appendTo(b.Machine, annsKeys, publicKey("own")+"\n")
 		b.converge(prunes, lines(entry{kind: "unit", name: "old"}, entry{kind: "site", name: "old"}, entry{kind: "guest", name: "old"}))
