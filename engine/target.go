@@ -62,7 +62,8 @@ func (e *Engine) prunes() bool {
 	return e.catalog.Prunes() && !c.KeepDropped && !c.Partial && !c.Image && c.Release == ""
 }
 
-// addRemovals adds to the target what is to be pruned. If that cannot be decided, it adds a warning.
+// addRemovals adds to the target what is to be pruned. If that cannot be decided, it adds a
+// warning.
 func (e *Engine) addRemovals(ctx context.Context) {
 	if !e.prunes() {
 		return

@@ -1,4 +1,5 @@
-// Package adopt writes the roles of gyrum adopt into a catalog, checks them, and lists what they leave out.
+// Package adopt writes the roles of gyrum adopt into a catalog, checks them, and lists what they
+// leave out.
 package adopt
 
 import (

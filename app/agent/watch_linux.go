@@ -41,8 +41,9 @@ type watchedFolder struct {
 // tree is a directory that is watched with everything below it.
 type tree struct{ changed func() }
 
-// newWatcher returns a watcher. It calls lost when changes may have been missed, or when a directory on the way to a watched path was replaced.
-// After that, make a new watcher and look at everything.
+// newWatcher returns a watcher. It calls lost when changes may have been missed, or when a
+// directory on the way to a watched path was replaced. After that, make a new watcher and look at
+// everything.
 func newWatcher(lost func(why string)) (*watcher, error) {
 	fd, err := unix.InotifyInit1(unix.IN_CLOEXEC | unix.IN_NONBLOCK)
 	if err != nil {

@@ -15,7 +15,8 @@ import (
 const (
 	// ChrootStateDir holds the journal for the duration of the apply.
 	ChrootStateDir = "/run/gyrum-image"
-	// PolicyProgram is the program that Debian's maintainer scripts ask before they start a service.
+	// PolicyProgram is the program that Debian's maintainer scripts ask before they start a
+	// service.
 	PolicyProgram = "/usr/sbin/policy-rc.d"
 
 	savedPolicy = PolicyProgram + ".gyrum-saved"
@@ -23,7 +24,8 @@ const (
 	denial = "#!/bin/sh\n# Written by gyrum apply --image.\n[ -d " + ChrootStateDir + " ] || exit 0\nexit 101\n"
 )
 
-// BeginChroot locks the image and removes what a killed apply left. With deny, packages start no services until end is called.
+// BeginChroot locks the image and removes what a killed apply left. With deny, packages start no
+// services until end is called.
 func BeginChroot(deny bool) (end func() error, err error) {
 	lock, err := os.Open("/")
 	if err != nil {

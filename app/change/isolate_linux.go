@@ -17,8 +17,9 @@ func sharesKernel() bool {
 	return unix.Access("/proc/sys/kernel/hostname", unix.W_OK) == nil || unix.Access("/proc/sys/net/ipv4/ip_forward", unix.W_OK) == nil
 }
 
-// IsolateChroot keeps maintainer scripts and commands from the build machine's /run and kernel settings. If these are reachable, it executes the
-// program again in a mount namespace that hides them, and does not return.
+// IsolateChroot keeps maintainer scripts and commands from the build machine's /run and kernel
+// settings. If these are reachable, it executes the program again in a mount namespace that hides
+// them, and does not return.
 func IsolateChroot() error {
 	if !sharesRun() && !sharesKernel() {
 		return nil

@@ -6,12 +6,15 @@ import (
 	"gyrum.ai/internal/util/lazy"
 )
 
-// This file classifies the files that no manifest should declare. Adoption, comparisons and dry runs share these lists.
+// This file classifies the files that no manifest should declare. Adoption, comparisons and dry
+// runs share these lists.
 
-// IsGenerated reports whether a program derives a file from other state, so that losing it loses nothing. Only these files may go unreported.
+// IsGenerated reports whether a program derives a file from other state, so that losing it loses
+// nothing. Only these files may go unreported.
 func IsGenerated(path string) bool { return generatedPath().MatchString(path) }
 
-// IsOfMachine reports whether a file describes one machine: its identity, network, disks or boot. Reports list such files.
+// IsOfMachine reports whether a file describes one machine: its identity, network, disks or boot.
+// Reports list such files.
 func IsOfMachine(path string) bool {
 	decidesLogins := strings.HasPrefix(path, "/etc/ssh/sshd_config.d/") // even if cloud-init wrote it
 	return !decidesLogins && ofMachine().MatchString(path)

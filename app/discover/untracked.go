@@ -11,7 +11,8 @@ import (
 	"gyrum.ai/internal/util/canonical"
 )
 
-// This file lists the files of a folder that neither a manifest nor a Debian package knows. It only reads.
+// This file lists the files of a folder that neither a manifest nor a Debian package knows. It only
+// reads.
 
 // maxFound limits how many paths Untracked returns.
 const maxFound = 10_000
@@ -19,9 +20,11 @@ const maxFound = 10_000
 // ErrTooManyUntracked is the error for a folder with more unknown files than anybody would read.
 var ErrTooManyUntracked = errors.New("there are more than 10,000 of them; name a smaller directory")
 
-// Untracked returns what is below a folder and neither declared nor from a package, sorted, as readable text. If the folder is a symlink, that
-// is what the link leads to. A folder of which nothing is known is listed once, with a slash at its end. packages is dpkg's folder with the lists of files, or "" for that of this machine. Errors of single folders, such as one
-// that the user may not read, are joined.
+// Untracked returns what is below a folder and neither declared nor from a package, sorted, as
+// readable text. If the folder is a symlink, that is what the link leads to. A folder of which
+// nothing is known is listed once, with a slash at its end. packages is dpkg's folder with the
+// lists of files, or "" for that of this machine. Errors of single folders, such as one that the
+// user may not read, are joined.
 func Untracked(dir, packages string, declared []string) (found []string, err error) {
 	if dir, err = filepath.EvalSymlinks(dir); err != nil {
 		return nil, err

@@ -1,6 +1,7 @@
-// Package rebuild shows whether a catalog rebuilds a host. It boots a minimal system in a container, applies the host's roles twice,
-// reboots, and examines the result. It can also upgrade a copy of this machine to the next release and examine that.
-// This machine does not change, except for its cache.
+// Package rebuild shows whether a catalog rebuilds a host. It boots a minimal system in a
+// container, applies the host's roles twice, reboots, and examines the result. It can also upgrade
+// a copy of this machine to the next release and examine that. This machine does not change, except
+// for its cache.
 package rebuild
 
 import (

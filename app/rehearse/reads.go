@@ -1,6 +1,7 @@
 package rehearse
 
-// This file has the records of which files services open while they start in a rehearsal's copy, and of what follows from that.
+// This file has the records of which files services open while they start in a rehearsal's copy,
+// and of what follows from that.
 
 // Recording is what the services of a copy have opened.
 type Recording struct {

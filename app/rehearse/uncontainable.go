@@ -42,8 +42,8 @@ type report struct {
 	}
 }
 
-// FindUncontainable returns such units from the two reports that an apply has printed, and whether nothing else
-// has failed. If machine is not nil, a unit counts only if it could start there.
+// FindUncontainable returns such units from the two reports that an apply has printed, and whether
+// nothing else has failed. If machine is not nil, a unit counts only if it could start there.
 func FindUncontainable(printed []byte, container Runner, machine *RealMachine) (units []UncontainableUnit, areAllFailures bool) {
 	var executed, after report
 	reports := json.NewDecoder(bytes.NewReader(printed))

@@ -10,8 +10,8 @@ const (
 	RuleNoAlerts = "no-alerts"
 )
 
-// MissingForAlerts returns the lines of YAML that a host lacks for alerts, given its fields check_schedule
-// and notify.
+// MissingForAlerts returns the lines of YAML that a host lacks for alerts, given its fields
+// check_schedule and notify.
 func MissingForAlerts(schedule, notify string) (lines []string) {
 	if schedule == "" {
 		lines = append(lines, "check_schedule: hourly")

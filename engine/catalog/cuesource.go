@@ -40,8 +40,8 @@ type cueSource struct {
 	NamesShared bool
 }
 
-// readCUESource reads a role in CUE, the packages that it imports and the files that it embeds. It reads nothing else: what an
-// evaluation can use is only what is found here.
+// readCUESource reads a role in CUE, the packages that it imports and the files that it embeds. It
+// reads nothing else: what an evaluation can use is only what is found here.
 func readCUESource(d *tree.Directory, name string) (*cueSource, []document.Finding) {
 	file := path.Join(tree.RolesDir, name+tree.CueExtension)
 	s := &cueSource{Source: &evaluate.Source{Role: name, Files: map[string]string{}}}

@@ -27,7 +27,8 @@ type Machine struct {
 	Stopped []string
 	// Endpoints are those that may be asked.
 	Endpoints host.Endpoints
-	// Containers is what the engine has found. Without it, Examine takes all containers for undeclared.
+	// Containers is what the engine has found. Without it, Examine takes all containers for
+	// undeclared.
 	Containers *containers.Examination
 	// Enabled lists the units that must start at boot.
 	Enabled []string

@@ -13,7 +13,8 @@ import (
 	"time"
 )
 
-// Run compares the units and containers of the machine before and after the actions of one apply. The apply's checks supply the drift and the probes.
+// Run compares the units and containers of the machine before and after the actions of one apply.
+// The apply's checks supply the drift and the probes.
 type Run struct {
 	host   Host
 	change verdict.Change

@@ -50,8 +50,8 @@ type Patch struct {
 	restarted map[string]bool // by resource id
 }
 
-// preserved is the baseline: what a patch must preserve. It is stored until the patch has converged, so that the next one can tell the effects of an
-// interrupted upgrade from other drift.
+// preserved is the baseline: what a patch must preserve. It is stored until the patch has
+// converged, so that the next one can tell the effects of an interrupted upgrade from other drift.
 type preserved struct {
 	// InSync has the digests of the declarations that were met, by resource id.
 	InSync    map[string]string `json:"in_sync"`

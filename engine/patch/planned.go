@@ -102,8 +102,8 @@ func (p *Planned) End(ctx context.Context, after *drift.Report, check func() (*d
 	return errors.Join(err, p.Packages.End(after))
 }
 
-// KeepImages leaves out those updates of an undo for which why returns a reason, and reports whether
-// there are any.
+// KeepImages leaves out those updates of an undo for which why returns a reason, and reports
+// whether there are any.
 func (p *Planned) KeepImages(why func(drift.ImageUpdate) string) (keepsSome bool) {
 	for i, u := range p.images.Updates {
 		reason := why(u)

@@ -131,7 +131,8 @@ func (l Planner) Images(ctx context.Context, o Options) (*Planned, error) {
 }
 
 // ImageUndo plans the undo of a run that has updated images, and returns nil for another run. If
-// down has the services of an outage, only their projects go back, and kept has the ids of the others.
+// down has the services of an outage, only their projects go back, and kept has the ids of the
+// others.
 func (l Planner) ImageUndo(items []drift.Item, down []string) (planned *Planned, kept []string) {
 	updates := UpdatesIn(items, down)
 	if len(updates) == 0 {

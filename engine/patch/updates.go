@@ -16,11 +16,11 @@ import (
 	"gyrum.ai/internal/system/pkgdb"
 )
 
-// This file reports this machine's pending package updates and whether it needs a reboot. It changes neither, and needs no
-// privileges.
+// This file reports this machine's pending package updates and whether it needs a reboot. It
+// changes neither, and needs no privileges.
 
-// UpdatesReader asks apt only if the packages, the lists or apt's configuration have changed. It is safe for concurrent use, and the zero
-// value is ready to use.
+// UpdatesReader asks apt only if the packages, the lists or apt's configuration have changed. It is
+// safe for concurrent use, and the zero value is ready to use.
 type UpdatesReader struct {
 	// CacheDir, if set, is an existing directory that keeps the answer for other processes.
 	CacheDir string

@@ -116,8 +116,8 @@ func (p *Pruner) RecordMatchedAccess(system fsys.FS) error {
 	return baseline.UpdateDeclared(system, p.StateDir, p.Target.Host, addLacking)
 }
 
-// RecordAdoptedAccess is for an adopt. It adds the access that the catalog declares to the record, which
-// may be about another catalog. What a catalog without an id has applied stays with that one.
+// RecordAdoptedAccess is for an adopt. It adds the access that the catalog declares to the record,
+// which may be about another catalog. What a catalog without an id has applied stays with that one.
 func (p *Pruner) RecordAdoptedAccess(ctx context.Context, wasApplied func(*drift.Resource) bool) error {
 	access, unread := p.accessToRecord(ctx, false)
 	addAccess := func(seen *baseline.Declared) *baseline.Declared {

@@ -27,7 +27,8 @@ func (p *Pruner) declaredKeys() map[string]bool {
 	return keys
 }
 
-// Record stores what the catalog declares, for later plans. needless is as for nextPrunable, and observe as for accessToRecord.
+// Record stores what the catalog declares, for later plans. needless is as for nextPrunable, and
+// observe as for accessToRecord.
 func (p *Pruner) Record(ctx context.Context, needless map[string]bool, observe bool) error {
 	if p.IsUndo {
 		return nil

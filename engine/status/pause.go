@@ -24,7 +24,8 @@ type Pause struct {
 // PauseFile returns the path of the file that has the pause of a host.
 func PauseFile(stateDir string) string { return state.Paused.Path(stateDir) }
 
-// ReadPause returns the pause of a host at a time. It returns nil if there is none, or if it is over.
+// ReadPause returns the pause of a host at a time. It returns nil if there is none, or if it is
+// over.
 func ReadPause(system fsys.ReadFS, stateDir string, now time.Time) (*Pause, error) {
 	p := &Pause{}
 	paused, err := state.Paused.Read(files.Own(system), stateDir, p)

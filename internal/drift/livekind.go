@@ -1,6 +1,7 @@
 package drift
 
-// This file has the kinds of live state that the trait makes can name. docs/plugins/reference.md describes their effects.
+// This file has the kinds of live state that the trait makes can name. docs/plugins/reference.md
+// describes their effects.
 
 // The kinds.
 const LiveKernel, LiveRuleset, LiveDatabaseRole, LiveDatabase = "kernel", "ruleset", "database_role", "database"
@@ -8,7 +9,8 @@ const LiveKernel, LiveRuleset, LiveDatabaseRole, LiveDatabase = "kernel", "rules
 // LiveMount is a file system at a path, and DatabaseGrant the privileges of a role.
 const LiveMount, LiveDatabaseGrant = "mount", "database_grant"
 
-// LivePackageInput is something that a package reads while it is installed, and LivePermissions the access to a path beyond its mode.
+// LivePackageInput is something that a package reads while it is installed, and LivePermissions the
+// access to a path beyond its mode.
 const LivePackageInput, LivePermissions = "package_input", "permissions"
 
 // LiveComposeProject is the containers of the Compose project in a directory.

@@ -1,18 +1,21 @@
 package drift
 
-// This file names where the difference between a host and its catalog comes from. The names are the values of the field
-// "origin" of an item in a report.
+// This file names where the difference between a host and its catalog comes from. The names are the
+// values of the field "origin" of an item in a report.
 
 // The origins of a difference. An item has none if it follows from other items, as a restart does, if it is no difference, if the
 // host has no readable record of an apply or an adopt, or if an older version of gyrum made the report.
 const (
 	// OriginNew means that the host has never matched a declaration of the resource.
 	OriginNew = "new"
-	// OriginCatalog means that the catalog has changed, and the host still matches the earlier declaration.
+	// OriginCatalog means that the catalog has changed, and the host still matches the earlier
+	// declaration.
 	OriginCatalog = "catalog"
-	// OriginHost means that the host once matched the present declaration, and was changed outside gyrum since then.
+	// OriginHost means that the host once matched the present declaration, and was changed outside
+	// gyrum since then.
 	OriginHost = "host"
-	// OriginBoth means that the declaration has changed, and the host does not match the earlier declaration either.
+	// OriginBoth means that the declaration has changed, and the host does not match the earlier
+	// declaration either.
 	OriginBoth = "both"
 	// OriginDropped means that the catalog no longer declares the resource, and the item prunes it.
 	OriginDropped = "dropped"

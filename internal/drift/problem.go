@@ -31,8 +31,8 @@ const (
 	Overruled = "overruled"
 )
 
-// PassProblemsVariable names the environment variable with which problems leave the exit code of an apply
-// alone, and PassProblems sets it. Units and rehearsals must not fail for a problem.
+// PassProblemsVariable names the environment variable with which problems leave the exit code of an
+// apply alone, and PassProblems sets it. Units and rehearsals must not fail for a problem.
 const (
 	PassProblemsVariable = "GYRUM_PASS_PROBLEMS"
 	PassProblems         = PassProblemsVariable + "=1"
@@ -48,7 +48,8 @@ type Problem struct {
 	Fact, Remedy string
 }
 
-// ProblemOf returns the problem for the text of a warning, in which a semicolon precedes the remedy.
+// ProblemOf returns the problem for the text of a warning, in which a semicolon precedes the
+// remedy.
 func ProblemOf(code, resource, text string) Problem {
 	fact, remedy, _ := strings.Cut(strings.TrimPrefix(text, AboutHost), "; ")
 	return Problem{Code: code, Resource: resource, Fact: fact, Remedy: remedy}

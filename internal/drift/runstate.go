@@ -12,7 +12,8 @@ func IsFailing(reason string) bool {
 // IsDown is like IsFailing, and also counts a service that merely does not run.
 func IsDown(reason string) bool { return IsFailing(reason) || reason == "not-running" }
 
-// IsRunning reports whether an observed record is that of an active unit, or of a project that is up.
+// IsRunning reports whether an observed record is that of an active unit, or of a project that is
+// up.
 func IsRunning(observed json.RawMessage) bool {
 	var record struct {
 		Active bool

@@ -2,7 +2,8 @@ package history
 
 import "gyrum.ai/internal/drift"
 
-// This file defines what each built-in type means to pruning and undo. It is the only place where they know types by name.
+// This file defines what each built-in type means to pruning and undo. It is the only place where
+// they know types by name.
 
 // Kind is the meaning of a type.
 type Kind int

@@ -10,8 +10,8 @@ import (
 
 // This file finds the kind of object that resources need at a path.
 
-// KindNeededAt returns the kind of fsys that some resources need at a path, or "" if they declare nothing
-// at or below it. A line or a setting accepts the file that it finds.
+// KindNeededAt returns the kind of fsys that some resources need at a path, or "" if they declare
+// nothing at or below it. A line or a setting accepts the file that it finds.
 func KindNeededAt(resources []drift.Resource, name string) (kind string) {
 	name = path.Clean(name)
 	for i := range resources {

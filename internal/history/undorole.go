@@ -9,7 +9,8 @@ const (
 	UndoRole    = "undo-"
 	RedoRole    = "redo-"
 	CleanupRole = "cleanup-"
-	// ReturnRole puts back what a failed apply has pruned. It begins as Cleanup does, because services test the changes of both.
+	// ReturnRole puts back what a failed apply has pruned. It begins as Cleanup does, because
+	// services test the changes of both.
 	ReturnRole = CleanupRole + "back-"
 )
 
@@ -21,7 +22,8 @@ func RestoresFiles(role string) bool {
 	return role == UndoRole+FilesRole || role == RedoRole+FilesRole || role == ReturnRole+FilesRole
 }
 
-// IsTemporaryRole reports whether a role is that of an undo, of the undo of an undo, or of a cleanup.
+// IsTemporaryRole reports whether a role is that of an undo, of the undo of an undo, or of a
+// cleanup.
 func IsTemporaryRole(role string) bool {
 	return strings.HasPrefix(role, UndoRole) || strings.HasPrefix(role, RedoRole) || strings.HasPrefix(role, CleanupRole)
 }

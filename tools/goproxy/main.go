@@ -1,9 +1,11 @@
-// Command goproxy writes a commit as a Go module into a directory for GOPROXY, and prints its version:
+// Command goproxy writes a commit as a Go module into a directory for GOPROXY, and prints its
+// version:
 //
 //	go run ./tools/goproxy file:///srv/git/gyrum.git HEAD /srv/goproxy
 //
 // The revision is a commit, a branch, or a version such as v1.2.0. It needs no tag. Unless make
-// release has tagged the module, goproxy builds the commit's plugins, which runs code of that commit.
+// release has tagged the module, goproxy builds the commit's plugins, which runs code of that
+// commit.
 //
 // The go command finds the repository of a module by asking the host in the module's path. With this directory it need not ask.
 package main

@@ -51,7 +51,8 @@ func Generate(root string) (map[string][]byte, error) {
 		return nil, err
 	}
 	delete(out, compressedSchema)
-	// Programs embed copies in the package cue, because a package can embed only the files below it.
+	// Programs embed copies in the package cue, because a package can embed only the files below
+	// it.
 	drifts, err := readDriftSchemas(root)
 	if err != nil {
 		return nil, err

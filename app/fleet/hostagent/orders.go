@@ -13,8 +13,8 @@ import (
 	"gyrum.ai/internal/util/atomicfile"
 )
 
-// This file passes work from the sandboxed agent to a unit that may change the host, and the result back. Both are files, so
-// they survive a restart of the agent and a reboot.
+// This file passes work from the sandboxed agent to a unit that may change the host, and the result
+// back. Both are files, so they survive a restart of the agent and a reboot.
 
 // startTime is how long systemd may take to start the unit.
 const startTime = time.Minute
@@ -28,7 +28,8 @@ var (
 	ErrInterrupted = errors.New("was interrupted")
 )
 
-// placeOrder stores an order. It appears whole, because orderResult takes an empty file for a withdrawn order.
+// placeOrder stores an order. It appears whole, because orderResult takes an empty file for a
+// withdrawn order.
 func placeOrder(file string, order any) error {
 	raw, err := json.Marshal(order)
 	if err != nil {
@@ -37,7 +38,8 @@ func placeOrder(file string, order any) error {
 	return errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), atomicfile.Write(file, raw, atomicfile.Options{}))
 }
 
-// runOrder reads an order and stores what do returns for it. It refuses one that has run before, and waits for others in its directory.
+// runOrder reads an order and stores what do returns for it. It refuses one that has run before,
+// and waits for others in its directory.
 func runOrder[T any](file string, do func(order *T) (result any)) error {
 	in, err := state.Lock(file, state.Exclusive)
 	if err != nil {
@@ -64,7 +66,8 @@ func runOrder[T any](file string, do func(order *T) (result any)) error {
 	return errors.Join(json.NewEncoder(out).Encode(do(order)), out.Sync())
 }
 
-// orderResult reads the result of an order, and reports whether it has one yet. It withdraws an order that has not started in time.
+// orderResult reads the result of an order, and reports whether it has one yet. It withdraws an
+// order that has not started in time.
 func orderResult(file string, result any) (done bool, err error) {
 	in, err := state.Lock(file, state.Shared|state.NoWait)
 	if errors.Is(err, state.ErrLocked) {
@@ -86,7 +89,8 @@ func orderResult(file string, result any) (done bool, err error) {
 	return err == nil, err
 }
 
-// pruneOrders removes the matching orders that were placed longer ago than age, and returns how many others have no result yet.
+// pruneOrders removes the matching orders that were placed longer ago than age, and returns how
+// many others have no result yet.
 func pruneOrders(pattern string, age time.Duration) (open int) {
 	files, _ := filepath.Glob(pattern)
 	for _, file := range files {

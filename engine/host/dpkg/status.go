@@ -25,8 +25,8 @@ func needsSnapd(preDepends string) bool {
 	return strings.Contains(preDepends, "snapd") && slices.Contains(aptsource.PackageNames(preDepends), "snapd")
 }
 
-// states has dpkg's third words (dpkg(1)) with the flag ok. The first word does not change their meaning; "hold" there
-// means held. With the flag reinstreq, every third word means half-installed.
+// states has dpkg's third words (dpkg(1)) with the flag ok. The first word does not change their
+// meaning; "hold" there means held. With the flag reinstreq, every third word means half-installed.
 var states = map[string]struct{ installed, half bool }{
 	"not-installed":    {},
 	"config-files":     {}, // removed, its configuration files remain

@@ -78,7 +78,8 @@ func (u *Units) exitsAfterProbe(ctx context.Context, p sdbus.Properties, h host.
 	return ""
 }
 
-// probedPhaseOf returns the phase of a unit that has a probe. Such a unit runs as soon as it starts, since the probe shows when it is ready.
+// probedPhaseOf returns the phase of a unit that has a probe. Such a unit runs as soon as it
+// starts, since the probe shows when it is ready.
 func probedPhaseOf(p sdbus.Properties) verdict.Phase {
 	if p.Running() {
 		return verdict.Running

@@ -1,5 +1,6 @@
-// Package compose observes and changes Docker Compose projects. A query reads files and the containers that internal/system/docker reports,
-// and runs no program. Only a change runs Docker and Compose.
+// Package compose observes and changes Docker Compose projects. A query reads files and the
+// containers that internal/system/docker reports, and runs no program. Only a change runs Docker
+// and Compose.
 package compose
 
 import (

@@ -109,7 +109,8 @@ func parameters(r livestate.Host) (all []parameter) {
 	return all
 }
 
-// formerFileResets reports whether the former file of ip_forward resets a declared parameter at boot.
+// formerFileResets reports whether the former file of ip_forward resets a declared parameter at
+// boot.
 func formerFileResets(r livestate.Host, boot []File) bool {
 	return slices.ContainsFunc(parameters(r), func(p parameter) bool {
 		_, from := ResetBy(p.key, p.value, boot)

@@ -42,9 +42,10 @@ type AptHost interface {
 	AptVersion(ctx context.Context) (string, error)
 }
 
-// AptConflict returns why apt would read no source at all with the one that the resource at a path declares: another file gives another
-// key for the same repository. The text begins with the path of that file, or says that another resource declares it. It is "" if there is
-// none, and for other resources.
+// AptConflict returns why apt would read no source at all with the one that the resource at a path
+// declares: another file gives another key for the same repository. The text begins with the path
+// of that file, or says that another resource declares it. It is "" if there is none, and for other
+// resources.
 func AptConflict(ctx context.Context, h AptHost, own string) (string, error) {
 	const gives = " gives another key or other options for the same repository, and apt then reads no source at all; "
 	res := h.Owner(path.Clean(own))

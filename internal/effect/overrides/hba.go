@@ -8,7 +8,8 @@ import (
 	"strings"
 )
 
-// This file finds the rules of a pg_hba.conf that an earlier rule hides. PostgreSQL uses the first rule that matches a connection.
+// This file finds the rules of a pg_hba.conf that an earlier rule hides. PostgreSQL uses the first
+// rule that matches a connection.
 
 // HBAFile is the name of the files that HiddenRules understands.
 const HBAFile = "pg_hba.conf"
@@ -37,7 +38,8 @@ func (h HiddenRule) String() string {
 		"so line %d decides in place of line %d; move line %[2]d above it", h.By, h.Line)
 }
 
-// HiddenRules returns the hidden rules among the own lines of a file, once for each rule that hides them.
+// HiddenRules returns the hidden rules among the own lines of a file, once for each rule that hides
+// them.
 func HiddenRules(file, own string) (all []HiddenRule) {
 	declared := parse(own)
 	rules := parse(file)

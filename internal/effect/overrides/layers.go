@@ -8,7 +8,8 @@ import (
 	"gyrum.ai/internal/format/ini"
 )
 
-// This file knows which INI files a program reads after a given one, and finds the line among them that overrides a key.
+// This file knows which INI files a program reads after a given one, and finds the line among them
+// that overrides a key.
 
 // LayerFiles is the host on which a program reads its configuration.
 type LayerFiles interface {

@@ -33,8 +33,8 @@ type VariablesHost interface {
 	DeclaresLine(file string, text []byte, number int) bool
 }
 
-// VariableInLaterLine returns a warning if a declared line assigns a variable that a later line replaces. It
-// quotes no value.
+// VariableInLaterLine returns a warning if a declared line assigns a variable that a later line
+// replaces. It quotes no value.
 func VariableInLaterLine(h VariablesHost, res *drift.Resource) []drift.Reason {
 	p := declares.Path(res)
 	name, _ := assigned(res.Text("line"))
@@ -125,8 +125,8 @@ func environmentFilesAfter(unit unitfile.Unit, file string) (later []string) {
 	return later
 }
 
-// VariableInLaterFile returns a warning if a declared service reads an undeclared file after the resource's, which replaces one of its
-// variables. It quotes no value.
+// VariableInLaterFile returns a warning if a declared service reads an undeclared file after the
+// resource's, which replaces one of its variables. It quotes no value.
 func VariableInLaterFile(h livestate.Host, res *drift.Resource) string {
 	units := sync.OnceValue(func() *unitfile.Finder { return livestate.DeclaredUnits(h) })
 	for _, unit := range h.Resources() {

@@ -30,7 +30,8 @@ func Stanzas(text string) iter.Seq[map[string]string] {
 	}
 }
 
-// PackageNames returns the package names in fields such as Depends, without versions and architectures.
+// PackageNames returns the package names in fields such as Depends, without versions and
+// architectures.
 func PackageNames(values ...string) (names []string) {
 	for relation := range strings.FieldsFuncSeq(strings.Join(values, ","), func(r rune) bool { return r == ',' || r == '|' }) {
 		relation = strings.TrimSpace(relation) + " "

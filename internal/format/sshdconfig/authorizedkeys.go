@@ -20,8 +20,8 @@ func KeyBlob(line string) string {
 	return ""
 }
 
-// KeyWithoutOptions returns the type, the key and the comment of a line, or "" if it has no key or is
-// commented out.
+// KeyWithoutOptions returns the type, the key and the comment of a line, or "" if it has no key or
+// is commented out.
 func KeyWithoutOptions(line string) string {
 	line = strings.TrimSpace(line)
 	found := blob().FindStringIndex(line)
@@ -31,7 +31,8 @@ func KeyWithoutOptions(line string) string {
 	return line[found[0]:]
 }
 
-// AuthorizedKey is the lines.Part of a key. The same key with other options or another comment is the same line, unless it is commented out.
+// AuthorizedKey is the lines.Part of a key. The same key with other options or another comment is
+// the same line, unless it is commented out.
 type AuthorizedKey struct{ lines.Rule }
 
 // NewAuthorizedKey returns the key of a line that has a KeyBlob.

@@ -7,9 +7,10 @@ import (
 	"sync"
 )
 
-// This file lets a host compare secrets that it cannot decrypt. While a controller supplies them, the host records a keyed
-// digest of each text that it makes from them, such as the content of a file or a line. Later it searches its files for a text with that
-// digest. docs/adr/0214-hosts-check-themselves.md explains the design.
+// This file lets a host compare secrets that it cannot decrypt. While a controller supplies them,
+// the host records a keyed digest of each text that it makes from them, such as the content of a
+// file or a line. Later it searches its files for a text with that digest.
+// docs/adr/0214-hosts-check-themselves.md explains the design.
 
 // Digests has the digests of one apply. It is safe for concurrent use.
 type Digests struct {

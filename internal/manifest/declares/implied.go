@@ -9,8 +9,9 @@ import (
 	"gyrum.ai/internal/util/canonical"
 )
 
-// This file adds the directories that the fields parents and create_home ask for to a host's resources. They are resources of their
-// own, so plans, the journal, undo and cleanup name each of them. Unlike declared directories, they only have to exist.
+// This file adds the directories that the fields parents and create_home ask for to a host's
+// resources. They are resources of their own, so plans, the journal, undo and cleanup name each of
+// them. Unlike declared directories, they only have to exist.
 
 // The kinds of implied directories, as the member "implied" of their declared records has them.
 const (
@@ -20,7 +21,8 @@ const (
 
 const directory = string(drift.Directory)
 
-// ImpliedKind returns ImpliedParent or ImpliedHome, and "" for a resource that a manifest lists. It also works on a resource from the journal.
+// ImpliedKind returns ImpliedParent or ImpliedHome, and "" for a resource that a manifest lists. It
+// also works on a resource from the journal.
 func ImpliedKind(r *drift.Resource) string {
 	if r.Type != directory {
 		return ""
@@ -45,8 +47,8 @@ func HomeOf(r *drift.Resource) string {
 // HasOpenHome reports whether a resource is a user with create_home whose home only the host knows.
 func HasOpenHome(r drift.Resource) bool { return enables(&r, "create_home") && r.Text("home") == "" }
 
-// CompleteImplied adds the open homes to a result of InsertImplied. onHost returns the home of a user, or "" if
-// it is unknown.
+// CompleteImplied adds the open homes to a result of InsertImplied. onHost returns the home of a
+// user, or "" if it is unknown.
 func CompleteImplied(resources []drift.Resource, onHost func(user string) string) []drift.Resource {
 	if !slices.ContainsFunc(resources, HasOpenHome) {
 		return resources
@@ -64,8 +66,9 @@ func CompleteImplied(resources []drift.Resource, onHost func(user string) string
 	})
 }
 
-// InsertImplied returns the resources with their implied directories: parents before the first resource that needs them, and a home after its
-// user. A path that the host declares is left to that resource, and so are the directories above it.
+// InsertImplied returns the resources with their implied directories: parents before the first
+// resource that needs them, and a home after its user. A path that the host declares is left to
+// that resource, and so are the directories above it.
 func InsertImplied(resources []drift.Resource) []drift.Resource {
 	if !slices.ContainsFunc(resources, func(r drift.Resource) bool { return enables(&r, "parents") || HomeOf(&r) != "" }) {
 		return resources

@@ -10,8 +10,8 @@ import (
 	"gyrum.ai/internal/util/canonical"
 )
 
-// This file finds the resources in which the word keep is ambiguous. As an owner or group it means that the present one stays, but it is
-// also a valid name of an account.
+// This file finds the resources in which the word keep is ambiguous. As an owner or group it means
+// that the present one stays, but it is also a valid name of an account.
 
 // Keep is the value of a mode, owner or group that stays as it is.
 const Keep = "keep"
@@ -36,7 +36,8 @@ func (f KeepField) Ambiguous() string {
 // marker is the member of a view that is true if the manifest has Keep in the field.
 func (f KeepField) marker() string { return "keeps_" + f.Name }
 
-// Mark records in a resource's view that the manifest has Keep in the field. The declared record omits such a field.
+// Mark records in a resource's view that the manifest has Keep in the field. The declared record
+// omits such a field.
 func (f KeepField) Mark(res *drift.Resource) {
 	var view map[string]json.RawMessage
 	if json.Unmarshal(res.View, &view) != nil {
@@ -48,7 +49,8 @@ func (f KeepField) Mark(res *drift.Resource) {
 	}
 }
 
-// CheckKeep returns an error if the resource has Keep in a field for which the host has an account of that name.
+// CheckKeep returns an error if the resource has Keep in a field for which the host has an account
+// of that name.
 func CheckKeep(res *drift.Resource, exists func(drift.ThingKind) (bool, error)) error {
 	if res == nil || res.CustomTraits != nil || !bytes.Contains(res.View, []byte(Keep)) {
 		return nil

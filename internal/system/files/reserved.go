@@ -5,15 +5,15 @@ import (
 	"strings"
 )
 
-// This file knows the folders that belong to gyrum itself. No resource may manage what lies there: whoever
-// could write to them could read secrets, or run a program as root in the next check.
+// This file knows the folders that belong to gyrum itself. No resource may manage what lies there:
+// whoever could write to them could read secrets, or run a program as root in the next check.
 //
 //	files.ReservedBy("/etc/gyrum/secrets.d/token", files.ReservedFolders()) // "/etc/gyrum"
 //
 // The catalog asks it about declared paths, and the host about the places that they really lead to.
 
-// ConfigDir is the folder with the secrets and the programs that print secrets. A resource may declare the folder itself,
-// but only as root's.
+// ConfigDir is the folder with the secrets and the programs that print secrets. A resource may
+// declare the folder itself, but only as root's.
 const ConfigDir = "/etc/gyrum"
 
 // ReservedFolders returns gyrum's folders at their usual places, and others of this run.
@@ -27,7 +27,8 @@ func ReservedFolders(others ...string) []string {
 	return all
 }
 
-// ReservedBy returns the folder because of which no resource may manage a clean path. It is empty if a resource may.
+// ReservedBy returns the folder because of which no resource may manage a clean path. It is empty
+// if a resource may.
 func ReservedBy(p string, folders []string) string {
 	for _, folder := range folders {
 		if rest, in := strings.CutPrefix(p, folder); in && (rest == "" || rest[0] == '/') && !shared(p) {

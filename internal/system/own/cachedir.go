@@ -8,8 +8,8 @@ import (
 
 // This file expires the entries of a cache directory by their modification times.
 
-// TouchCached updates the modification time of a file or folder to show that it is still in use. It does so at most once a
-// day.
+// TouchCached updates the modification time of a file or folder to show that it is still in use. It
+// does so at most once a day.
 func TouchCached(path string) {
 	if info, err := os.Lstat(path); err == nil && time.Since(info.ModTime()) > 24*time.Hour {
 		now := time.Now()

@@ -28,7 +28,8 @@ func NeedModules(t testing.TB) {
 	}
 }
 
-// Programs builds programs such as gyrum-link from the present sources, and returns their directory.
+// Programs builds programs such as gyrum-link from the present sources, and returns their
+// directory.
 func Programs(t testing.TB, names ...string) string {
 	t.Helper()
 

@@ -9,8 +9,9 @@ import (
 	"testing"
 )
 
-// TestTestsAdoptThroughAHelper keeps tests from writing a new catalog that nobody lints, checks and applies to a blank host. On booted
-// hosts, package realhost intercepts the command. In the process, the helpers are in app/discover/quiet_test.go.
+// TestTestsAdoptThroughAHelper keeps tests from writing a new catalog that nobody lints, checks and
+// applies to a blank host. On booted hosts, package realhost intercepts the command. In the
+// process, the helpers are in app/discover/quiet_test.go.
 func TestTestsAdoptThroughAHelper(t *testing.T) {
 	inProcess := regexp.MustCompile(`\bm\w*\.(Survey|Take)\(|\.Adopt\(`)
 	asCommand := regexp.MustCompile(`(?m)^(exits 2 )?gyrum (ssh )?adopt\b.*|gyrum\("adopt".*|"gyrum", ("ssh", )?"adopt".*|\sgyrum (ssh )?adopt [^"\n]*`)

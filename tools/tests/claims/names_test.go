@@ -54,7 +54,8 @@ var typeNames = map[string]string{
 	"engine/undo/undo.go":                   "systemd_unit",
 }
 
-// knowsTypes reports whether a file may name every type, as the jobs do that write or compare manifests.
+// knowsTypes reports whether a file may name every type, as the jobs do that write or compare
+// manifests.
 func knowsTypes(file string) bool {
 	isJob := strings.HasPrefix(file, "app/agent/schedule/") || path.Dir(path.Dir(file)) == "app/rehearse"
 	return isJob || file == "internal/history/kinds.go"

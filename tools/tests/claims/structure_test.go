@@ -96,7 +96,8 @@ func TestOnlyThePackageBackEndReachesDpkg(t *testing.T) {
 func TestFormatsArePure(t *testing.T) {
 	impure := regexp.MustCompile(`^(os|os/.*|io/fs|net|net/http|syscall|time|golang.org/x/sys/.*|gyrum.ai/.*)$`)
 	pure := regexp.MustCompile(`^gyrum.ai/internal/(format.*|util/lazy|util/subpath)$`)
-	// These also find their files on a machine, or parse times and addresses. The list may only shrink.
+	// These also find their files on a machine, or parse times and addresses. The list may only
+	// shrink.
 	exempt := regexp.MustCompile(`^internal/format/(certfile/.*|mounttab/mountinfo|passwd/shadow|procnet/procnet|` +
 		`sshdconfig/ports|unitfile/source)\.go$`)
 	literals(t, func(file, text string) {

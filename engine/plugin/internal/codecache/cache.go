@@ -37,8 +37,8 @@ const CompiledDir = "compiled-2"
 // unused is how long the cache keeps the native code of a module after its last use.
 const unused = 60 * 24 * time.Hour
 
-// Open verifies the cache folder and creates it if it is missing. An unusable folder is not an error: the engine
-// works without the cache, only slower, and logs the reason.
+// Open verifies the cache folder and creates it if it is missing. An unusable folder is not an
+// error: the engine works without the cache, only slower, and logs the reason.
 func Open(dir string, log func(string)) *Cache {
 	k := &Cache{Log: log}
 	if dir == "" {
