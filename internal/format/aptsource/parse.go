@@ -1,4 +1,5 @@
-// Package aptsource parses and renders the source files of apt; see sources.list(5).
+// Package aptsource parses and renders the source files of apt, and reads the deb822 stanzas in
+// which apt and dpkg also describe packages; see sources.list(5).
 package aptsource
 
 import (

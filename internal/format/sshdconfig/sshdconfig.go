@@ -1,4 +1,4 @@
-// Package sshdconfig evaluates sshd_config(5) for one user.
+// Package sshdconfig evaluates sshd_config(5) for one user, and reads the lines of authorized_keys.
 //
 // sshd -T cannot do this for a check: it needs root, host keys and /run/sshd, and it answers for one client address only.
 package sshdconfig
