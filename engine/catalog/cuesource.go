@@ -70,6 +70,9 @@ func readCUESource(d *tree.Directory, name string) (*cueSource, []document.Findi
 		if path.Ext(at) != tree.CueExtension {
 			continue
 		}
+		if encoding := (&document.Report{File: at}); encoding.RefuseNUL(raw) {
+			return nil, encoding.Findings
+		}
 		found = append(found, secretLine(at, text)...)
 		s.Host = s.Host || hostly().MatchString(text)
 		s.Selects = s.Selects || strings.Contains(text, ".#Hosts")

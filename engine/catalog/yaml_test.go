@@ -45,6 +45,7 @@ func TestStrictYAML(t *testing.T) {
 		{"code fence", "```yaml\nrole: r\n```\n", ":1:1: syntax: a Markdown code fence"},
 		{"comment in JSON", "{\n // a\n \"role\": \"r\"\n}\n", ":2:2: syntax: a comment that begins with //"},
 		{"comment before JSON", "// a\n{\"role\":\"r\"}\n", ":1:1: syntax: a comment that begins with //"},
+		{"appended UTF-16", "role: r\n#\x00\n\x00", ":2:2: R12: the control character U+0000 suggests that the file"},
 		{"UTF-32", "\xff\xfe\x00\x00r\x00\x00\x00", "neither UTF-8 nor UTF-16"},
 		{"indentation far from the start", head + "  - type: file\n    path: /a\n    mode: '0644'\n   owner: a\n", ":7:4: syntax"},
 		{"unknown anchor", "role: *a\n", ":1:7: R12: an alias"},
@@ -57,6 +58,20 @@ func TestStrictYAML(t *testing.T) {
 				t.Errorf("got\n%s\nwant %s", got, c.want)
 			}
 		})
+	}
+}
+
+func TestUTF16NeedsAByteOrderMark(t *testing.T) {
+	for name, text := range map[string]string{"r.yaml": "role: r\n", "r.cue": "package r\n"} {
+		spaced := strings.Join(strings.Split(text, ""), "\x00")
+		for order, utf16 := range map[string]string{"little-endian": spaced + "\x00", "big-endian": "\x00" + spaced} {
+			files := map[string]string{"hosts/t.yaml": "name: t\nroles: [r]\n", "host-roles/" + name: utf16}
+			plan, findings := fixture.Open(t, fixture.NewCatalog(t, files)).Host("t")
+
+			if plan != nil || len(findings) == 0 || findings[0].Hint != "save it as UTF-8" {
+				t.Errorf("%s, %s: got %v", name, order, findings)
+			}
+		}
 	}
 }
 

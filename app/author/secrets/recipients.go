@@ -9,6 +9,8 @@ import (
 
 	"filippo.io/age"
 	"filippo.io/age/agessh"
+
+	"gyrum.ai/internal/manifest/document"
 )
 
 // RecipientsFile is the file of a catalog that pins public keys. Each line is "KIND NAME KEY".
@@ -51,6 +53,8 @@ func (r *Recipients) add(line string) error {
 	if text := strings.TrimSpace(line); text != "" && text[0] != '#' {
 		one, err := parseLine(text)
 		switch {
+		case err != nil && strings.ContainsRune(line, 0):
+			return document.ErrNUL
 		case err != nil:
 			return err
 		case one.Kind == Person:

@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"crypto/ed25519"
 	"encoding/pem"
+	"errors"
 	"io"
 	"os"
 	"path/filepath"
@@ -16,6 +17,8 @@ import (
 	"filippo.io/age"
 	"filippo.io/age/armor"
 	"golang.org/x/crypto/ssh"
+
+	"gyrum.ai/internal/manifest/document"
 )
 
 func must[T any](v T, err error) T {
@@ -108,6 +111,17 @@ func TestEnsureKeyNeverReplacesAKey(t *testing.T) {
 	must(0, os.WriteFile(file, []byte("other"), 0o600))
 	if _, err := EnsureKey(file, extra); err == nil || string(must(os.ReadFile(file))) != "other" {
 		t.Errorf("an unknown file was changed: %v", err)
+	}
+}
+
+func TestRecipientsInUTF16NameTheirEncoding(t *testing.T) {
+	line := "person alice " + must(age.GenerateX25519Identity()).Recipient().String() + "\r\n"
+	utf16 := strings.Join(strings.Split(line, ""), "\x00") + "\x00"
+
+	for name, text := range map[string]string{"without a byte order mark": utf16, "appended": line + utf16} {
+		if _, err := ParseRecipients(text); !errors.Is(err, document.ErrNUL) {
+			t.Errorf("%s: got %v", name, err)
+		}
 	}
 }
 

@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"gyrum.ai/internal/manifest/document"
 )
 
 // ParseSigners reads a file with a line for each key, as ssh-keygen(1) describes it under ALLOWED SIGNERS:
@@ -30,6 +32,9 @@ func parseSigners(file []byte, stored bool) (Signers, error) {
 			continue
 		}
 		s, err := parseSigner(line, stored)
+		if err != nil && strings.ContainsRune(line, 0) {
+			err = document.ErrNUL
+		}
 		if err != nil {
 			first = cmp.Or(first, fmt.Errorf("line %d: %w", i+1, err))
 			continue

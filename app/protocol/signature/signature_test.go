@@ -91,6 +91,7 @@ func TestFilesThatAreNoSigners(t *testing.T) {
 		{"a damaged key", "x ssh-ed25519 AAAA", "damaged"},
 		{"a truncated RSA key", "x ssh-rsa AAAAB3NzaC1yc2EAAAADAQABAAABAQ", "damaged"},
 		{"an authority after another option", `x namespaces="a",cert-authority ` + good, "cert-authority is not supported"},
+		{"UTF-16 without a byte order mark", strings.Join(strings.Split("x "+good, ""), "\x00"), "save it as UTF-8"},
 		{"two names", "x,y " + good, "one person"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {

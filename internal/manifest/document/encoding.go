@@ -2,6 +2,7 @@ package document
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"unicode/utf8"
 
@@ -15,6 +16,26 @@ func UTF8(raw []byte) []byte {
 	return text
 }
 
+const (
+	nulMessage = "the control character U+0000 suggests that the file is neither UTF-8 nor UTF-16 with a byte order mark"
+	nulHint    = "save it as UTF-8"
+)
+
+// ErrNUL is the cause of a syntax error in a line that has a NUL byte.
+var ErrNUL = errors.New(nulMessage + "; " + nulHint)
+
+// RefuseNUL adds a finding for the first NUL byte of a text, and reports whether it has one.
+func (r *Report) RefuseNUL(text []byte) bool {
+	before, _, found := bytes.Cut(text, []byte{0})
+	if !found {
+		return false
+	}
+
+	line := before[bytes.LastIndexByte(before, '\n')+1:]
+	r.Add(1+bytes.Count(before, []byte("\n")), 1+utf8.RuneCount(line), "R12", "", nulMessage, nulHint)
+	return true
+}
+
 // bytes checks what can be checked before parsing: size and characters.
 func (p *parser) bytes(raw []byte, wasUTF16 bool) bool {
 	switch {
@@ -24,8 +45,7 @@ func (p *parser) bytes(raw []byte, wasUTF16 bool) bool {
 	case separators(raw) > maxSeparators:
 		p.Add(1, 1, RuleSyntax, "", fmt.Sprintf("the file has more than %d commas, colons, brackets, dashes and line breaks, and reading it would take too much memory", maxSeparators), "move long contents into the role's files directory and name them with source, or divide the role into several")
 		return false
-	case bytes.HasPrefix(raw, []byte{0}) || len(raw) > 1 && raw[1] == 0:
-		p.Add(1, 1, "R12", "", "the file is neither UTF-8 nor UTF-16 with a byte order mark", "save it as UTF-8")
+	case p.RefuseNUL(raw):
 		return false
 	}
 	line, start := 1, 0
