@@ -7,6 +7,7 @@
 package cuerole
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -75,6 +76,8 @@ func loadRoles(q evaluate.Request) map[string]*role {
 	for _, name := range slices.Sorted(maps.Keys(q.Files)) {
 		text := []byte(q.Files[name])
 		if path.Ext(name) == ".cue" {
+			// CUE's parser refuses an empty line with CRLF in a multiline string.
+			text = bytes.ReplaceAll(text, []byte("\r\n"), []byte("\n"))
 			text, wrong[name] = checkSource(name, text)
 		}
 		files[name] = &fstest.MapFile{Data: text}

@@ -110,7 +110,7 @@ func (p *Program) give(role string, err error) {
 	problem := Problem{Kind: KindRole, Message: fmt.Sprintf("the role %s %s", role, err), Hint: "look for a loop over a very long list, or a string that is repeated very often",
 		Place: Place{File: "host-roles/" + role + ".cue", Line: 1, Column: 1}}
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, errFailed) {
-		problem.Hint = "install gyrum again; the package includes both binaries"
+		problem.Hint = "install gyrum-eval next to gyrum: the package has both, and so does go install ./cmd/..."
 	}
 	p.spent.Store(role, problem)
 }
