@@ -1,5 +1,6 @@
-// Package agent keeps what is known about a host up to date while the host changes. It changes nothing itself: for roles that the
-// catalog marks as enforced, it starts the unit that applies a plan.
+// Package agent is the daemon that checks a host again whenever it may have changed. It changes
+// nothing itself: for roles that the catalog marks as enforced, it starts the unit that applies a
+// plan.
 //
 //	err := agent.Run(ctx, agent.Config{Interval: 30 * time.Minute, Open: agent.ThisMachine(engineConfig)})
 //

@@ -1,6 +1,5 @@
-// Package discover writes the first manifests for a machine that people or other tools have set up.
-// It finds what somebody changed since Debian was installed, and returns a role for each
-// application: its package, its files, its units.
+// Package discover finds what people or other tools have changed on a machine since Debian was
+// installed. It proposes a role for each application: its package, its files, its units.
 //
 //	m, err := discover.Read(ctx, discover.Host{Root: "/", Run: run})
 //	roles := m.Survey(discover.Declared{}).Roles

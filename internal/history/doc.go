@@ -1,3 +1,3 @@
-// Package history says what an earlier run means to an undo or a prune: the kinds of the built-in
-// types, and the roles of the temporary catalogs that take a run back.
+// Package history has the terms that undo and pruning share. These are the kind of each built-in
+// type, and the roles of the temporary catalogs that take a run back.
 package history
