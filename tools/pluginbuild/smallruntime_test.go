@@ -92,9 +92,7 @@ func TestAFailureEndsAModuleWithItsReason(t *testing.T) {
 func copyOfPlugins(t *testing.T) string {
 	t.Helper()
 	root := t.TempDir()
-	if err := os.CopyFS(filepath.Join(root, "plugins"), os.DirFS("../../plugins")); err != nil {
-		t.Fatal(err)
-	}
+	copyPlugins(t, root)
 	built, _ := filepath.Glob(filepath.Join(root, "plugins/dist/*.*"))
 	for _, file := range built {
 		if err := os.Remove(file); err != nil {
