@@ -85,6 +85,11 @@ func TestGoInstallOfARelease(t *testing.T) {
 	s.run(`cd $W/clone; git tag -d $(git tag); go run ./tools/goproxy file://$W/clone v1.999.0 $W/untagged; diff -r $W/untagged $W/proxy
 		rm -rf $W/clone $W/untagged`)
 
+	// A program can embed the engine of a clone. This also fills the module cache for the next go
+	// mod tidy, which needs what the tests of the dependencies import.
+	s.run(`mkdir $W/local; cd $W/local; cp "$SOURCE"/examples/embed/main.go .; go mod init example.invalid/local
+		go mod edit -replace gyrum.ai="$SOURCE"; go mod tidy; go run . $W/c t`, "write directory:"+work+"/made")
+
 	// From here on nothing leaves the machine. Dependencies come from the module cache, and this HTTP proxy answers the question where
 	// the repository is. It forwards nothing.
 	discovery := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
