@@ -54,6 +54,16 @@ import (
 	mapping: "^[{]"
 }
 
+// The beginning of the JSON of a value that stands for the addresses of hosts.
+#addresses: #"\{"addresses_of":"#
+
+// Such a value. gyrum takes a number or a boolean for its text.
+#AddressesOf: addresses_of!: {
+	role?: string & !="" | number | bool
+	labels?: [string]: string | number | bool
+	optional?: _
+}
+
 // One value of a host: its errors, and the values in it.
 #value: {
 	#in: _
@@ -65,8 +75,9 @@ import (
 	let optional = len([for c in rules if c.optional != _|_ if c.optional {true}]) > 0
 	let written = [for d in #at.defaults {json.Marshal(d)}, "null"][0]
 
-	// A default that is one reference to the host has no type of its own.
-	let declared = [if written =~ #"^"\$\{host:[^|}]*\}"$"# {"null"}, written][0]
+	// A default that is one reference to the host has no type of its own, and one that selects addresses is a list.
+	let selectsByDefault = !#at.root && written =~ "^\(#addresses)"
+	let declared = [if written =~ #"^"\$\{host:[^|}]*\}"$"# {"null"}, if selectsByDefault {"[]"}, written][0]
 	let type = [
 		if declared =~ "^-?[0-9]+$" {"integer"},
 		if declared =~ "^-?[0-9]" {"number"},
@@ -80,14 +91,14 @@ import (
 		] {t},
 		"any",
 	][0]
-	let mayBeUnset = optional && (declared == "null" || written =~ #"^["\[].*\$\{host:"#)
+	let mayBeUnset = optional && (declared == "null" || selectsByDefault || written =~ #"^["\[].*(\$\{host:|\#(#addresses))"#)
 
 	let restricts = len([for c in rules if c.restricts != _|_ if c.restricts {true}]) > 0
 
 	// An empty field counts as left out, unless it could be a text or restricts something.
 	let skipsEmpty = #at.named && type != "any" && type != "text" && !mayBeUnset && !restricts
 	let layers = [
-		if written =~ "^[^n{]" {file: #in.file, value: #at.defaults[0]},
+		if written =~ "^[^n{]" || selectsByDefault {file: #in.file, value: #at.defaults[0]},
 		for l in #at.layers if !skipsEmpty || json.Marshal(l.value) != "null" {l},
 	]
 	let top = [if len(layers) > 0 {layers[len(layers)-1]}, {file: "", value: null}][0]
@@ -98,7 +109,8 @@ import (
 	// Only gyrum can tell what a reference to the host yields. The layers of a mapping are merged, so each counts.
 	let deciding = [given, if type == "mapping" for l in layers {json.Marshal(l.value)}]
 	let refers = strings.Join(deciding, "\n") =~ #"(?m)^["\[].*\$\{host:"#
-	let fits = !refers && given =~ #accepted[type]
+	let selects = !#at.root && given =~ "^\(#addresses)"
+	let fits = !refers && !selects && given =~ #accepted[type]
 
 	// The entries of a mapping.
 	let isSecret = len([for c in rules if c.kind != _|_ if c.kind == "secret" {true}]) > 0
@@ -119,12 +131,18 @@ import (
 	let itemDefaults = [for c in rules if c.fields != _|_ {c.fields}]
 
 	let size = [if type == "mapping" {len(keys)}, if type == "list" {len(items)}, -1][0]
-	let isExempt = optional && (given == "\"\"" || size == 0)
+	let isExempt = optional && (given == "\"\"" || size == 0) || type == "list" && given =~ #addresses
+
+	// Addresses stand for a list, or for several of its texts.
+	let takesAddresses = type == "any" || type == "list" || type == "text" && strings.HasSuffix(#at.path, "]")
 
 	out: {
 		wrong: [
 			if !isUnset if !fits if len(layers) == 0 {["", #at.path, "missing-field: \(#at.path): the role requires this value"]},
-			if !isUnset if !fits if !refers if len(layers) > 0 {[top.file, #at.path, "wrong-type: \(#at.path): the role wants a value of the type \(type)"]},
+			if !isUnset if !fits if !refers if !(selects && takesAddresses) if len(layers) > 0 {[top.file, #at.path, "wrong-type: \(#at.path): the role wants a value of the type \(type)"]},
+			if selects if takesAddresses if (top.value & #AddressesOf) == _|_ {
+				[top.file, #at.path, "wrong-value: \(#at.path): write {addresses_of: {role: NAME, labels: {NAME: VALUE}}}, with role, labels or both"]
+			},
 			if restricts if fits if size == 0 if given != "[]" {[top.file, #at.path, "wrong-value: \(#at.path): drop_values removes the last entry, which would allow more"]},
 			if !isOpen for s in settings if named[s.key] == _|_ let path = "\(#at.path).\((#printable & {#key: s.key}).text)" {
 				[s.file, path, "unknown-field: \(path): the role has no such value; it has \(strings.Join([for k, _ in named {k}], ", "))"]
@@ -150,7 +168,7 @@ import (
 				"named": isNamed
 				root:    false
 			},
-			if len(itemPatterns)+len(itemDefaults) > 0 for i, x in items {
+			if len(itemPatterns)+len(itemDefaults) > 0 || given =~ #addresses for i, x in items {
 				path:     "\(#at.path)[\(i)]"
 				defaults: itemDefaults
 				"layers": [{file: top.file, value: x}]

@@ -345,6 +345,10 @@ resources: []
 	}
 	for i, c := range []struct{ values, want string }{
 		{"days: 1, level: debug, sites: {a.example: {proxy: '', hosts: [a, '::1']}, b: {proxy: 'http://a/b'}}", ""},
+		{"sites: {a: {hosts: {addresses_of: {role: web}}}, b: {hosts: [a, {addresses_of: {labels: {n: 1}}}]}}", ""},
+		{"sites: {a: {hosts: {addresses_of: {rol: web}}}}", "rol"},
+		{"sites: {a: {hosts: [{addresses: {role: web}}]}}", "addresses"},
+		{"days: {addresses_of: {role: web}}", "integer"},
 		{"days: 0", "minimum of 1"},
 		{"dyas: 1", "dyas"},
 		{"level: warn", `"info" or "debug"`},

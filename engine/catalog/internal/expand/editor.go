@@ -25,6 +25,7 @@ type EditorSchema struct {
 	Pattern              string                   `json:"pattern,omitempty"`
 	Items                *EditorSchema            `json:"items,omitempty"`
 	Properties           map[string]*EditorSchema `json:"properties,omitempty"`
+	Required             []string                 `json:"required,omitempty"`
 	PropertyNames        *EditorSchema            `json:"propertyNames,omitempty"`
 	AdditionalProperties any                      `json:"additionalProperties,omitempty"` // false or a schema
 	AllOf                []*EditorSchema          `json:"allOf,omitempty"`
@@ -56,6 +57,9 @@ func (d *decl) editorSchema() *EditorSchema {
 	}
 	if d.item != nil {
 		s.Items = d.item.editorSchema()
+		if d.item.Kind == schema.String {
+			s.Items.allowAddresses()
+		}
 	}
 	if d.Kind == schema.Map {
 		s.Properties = map[string]*EditorSchema{}
@@ -82,6 +86,9 @@ func (d *decl) editorSchema() *EditorSchema {
 	s.AllOf = nil
 	if s.Type != nil {
 		s.Type = appendNew(slices.Clone(s.Type), "string")
+	}
+	if d.Kind == schema.List {
+		s.allowAddresses()
 	}
 	return s
 }

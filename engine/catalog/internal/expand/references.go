@@ -142,7 +142,8 @@ func asPart(match string, host *document.Node) string {
 	return before + escaped
 }
 
-// derived declares a value whose default refers to the host. Without a host, it has no default.
+// derived declares a value whose default refers to the host or selects others. Without a host, it
+// has no default.
 func (c *compiler) derived(n *document.Node, at string) *decl {
 	referencesIn(n, func(n *document.Node, r *ref) {
 		if r.scope == scopeHost {
@@ -165,7 +166,7 @@ func (d *decl) derivedOn(q Request) *layers.Setting {
 		return nil
 	}
 	value := q.Expand(d.derived)
-	if RefersToHost(value) {
+	if RefersToHost(value) || FindAddresses(value) != nil {
 		return nil
 	}
 	if d.Kind != schema.Null {

@@ -121,7 +121,7 @@ type Request struct {
 	Selector Selector
 	// Shared returns the values of the base role on a host, and reports their errors.
 	Shared func(host string) *Shared
-	// Expand is OnHost for this host. Settings has been through it already.
+	// Expand is OnHost and WithAddresses for this host. Settings has been through them already.
 	Expand func(value *document.Node) *document.Node
 }
 

@@ -205,6 +205,10 @@ func (r *renderer) checkConstraints(d *decl, value *document.Node, path []string
 				r.unknown = true
 				p.Kind = document.RuleMissing
 			}
+			if isSelectedAddress(value) {
+				p.Message = "the address " + value.Text + " of a selected host is not allowed"
+				p.Hint = "change it in that host's record"
+			}
 			r.refuse(d, path, p)
 			return
 		}

@@ -35,13 +35,13 @@ type Shared struct {
 	IsInvalid bool
 }
 
-// Share returns the values of the base role, which is nil if it has errors, with some settings.
-func Share(base *Role, settings *layers.Setting) *Shared {
+// Share returns the values of the base role, which is nil if it has errors, with the settings of a request.
+func Share(base *Role, q Request) *Shared {
 	if base == nil {
 		empty := &Role{root: &document.Node{}, values: ofKind(schema.Map)}
 		return &Shared{by: empty.renderer(Request{Settings: &layers.Setting{}}), IsInvalid: true}
 	}
-	r := base.renderer(Request{Settings: settings})
+	r := base.renderer(q)
 	return &Shared{by: r, IsInvalid: r.failed()}
 }
 

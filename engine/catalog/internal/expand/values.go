@@ -31,7 +31,7 @@ type decl struct {
 	loose bool
 	// noDefault is set if the default is ~. Node then has only the type that the constraints give the value.
 	noDefault bool
-	// derived is the default if it refers to the host. noDefault is then set too.
+	// derived is the default if it refers to the host or selects others. noDefault is then set too.
 	derived *document.Node
 	// optional is set if the value may be left out or be empty.
 	optional bool
@@ -85,10 +85,13 @@ func (d *decl) leftOut() bool { return d.noDefault && d.optional }
 // declare reads a default. A mapping inherits the declarations of base, the entry "*" beside it.
 func (c *compiler) declare(n *document.Node, base *decl, at, name string) *decl {
 	d := &decl{Node: n, noDefault: n.Kind == schema.Null}
-	if n.Kind != schema.Map {
+	if n.Kind != schema.Map || isAddresses(n) && at != "values" {
 		if n.Kind != schema.Null {
 			c.checkDefault(n, at)
 			validate.ValueSecrets(c.Report, n, at, name)
+		}
+		if FindAddresses(n) != nil {
+			return c.derived(c.defaultAddresses(n, at), at)
 		}
 		if c.name != baseRole && RefersToHost(n) {
 			return c.derived(n, at)

@@ -31,6 +31,29 @@ func (x *Index) Resolve(selections []evaluate.Selection, roles []string, r *docu
 	return matches
 }
 
+// Addresses returns the address of each selected host, or nil if it adds an error to r. It never returns fewer, and
+// never none, because a list of addresses may allow everything when it is empty.
+func (x *Index) Addresses(s evaluate.Selection, roles []string, r *document.Report) (addresses []string) {
+	at := &document.Node{Line: s.Line, Column: s.Column}
+	s.Optional = true // an empty selection has another hint here
+	hosts := x.Resolve([]evaluate.Selection{s}, roles, r)[0].Hosts
+	isRoleKnown := s.Role == "" || slices.Contains(roles, s.Role)
+	if len(hosts) == 0 && isRoleKnown {
+		r.At(at, document.RuleValue, s.Name, "no host has "+describe(s),
+			"correct the selection, or delete what needs these hosts; it cannot be optional, because an empty list may allow everybody")
+	}
+
+	for _, h := range hosts {
+		if h.Address == "" {
+			r.At(at, document.RuleMissing, s.Name, "the selected host "+h.Name+" has no address",
+				"write one into "+h.File+", such as address: 192.0.2.7")
+			return nil
+		}
+		addresses = append(addresses, h.Address)
+	}
+	return addresses
+}
+
 func describe(s evaluate.Selection) string {
 	var parts []string
 	if s.Role != "" {
