@@ -32,6 +32,17 @@ func (o *output) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
+// verbatim writes the content of a file. Only a terminal gets it through the filter.
+func (o *output) verbatim(content []byte) {
+	if term.IsTerminal(o.f) {
+		o.filter.Tabs = true
+		content = o.filter.Safe(content)
+	}
+	if o.err == nil {
+		_, o.err = o.f.Write(content)
+	}
+}
+
 // wrapped returns a message that is broken between words, if it goes to a terminal.
 func (o *output) wrapped(message string) string {
 	return text.Style{Width: term.Width(o.f)}.Wrapped(message)

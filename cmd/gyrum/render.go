@@ -3,6 +3,7 @@ package main
 import (
 	"encoding/json"
 	"fmt"
+	"path"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -11,21 +12,35 @@ import (
 )
 
 func newRenderCmd(p *program) *cobra.Command {
-	return &cobra.Command{
+	var file string
+	cmd := &cobra.Command{
 		Use:   "render HOST [ROLE]",
-		Short: "Print a host's rendered role manifests",
+		Short: "Print a host's rendered role manifests, or one of its files",
 		Long: `render prints the manifests of a host's roles in apply order. A role with
 values is expanded with those of the host. The output is YAML, one document
 for each role, and valid as a manifest itself. It contains references to secrets, but no
 secrets.
 
-Exit codes: 0 printed, 1 the manifests of the host have errors.`,
+--file prints the bytes that the host gets for one file, from its content, source or template.
+The placeholders of secrets stay as they are.
+
+Exit codes: 0 printed, 1 the manifests of the host have errors, or declare no such content.`,
 		Example: `  gyrum render web-1
-  gyrum render web-1 web`,
+  gyrum render web-1 web
+  gyrum render web-1 --file /etc/motd | diff - motd.old`,
 		Args:              countArgs(1, 2, "needs a host, and takes one role"),
 		ValidArgsFunction: p.completeHostAndRole,
-		RunE: func(_ *cobra.Command, args []string) error {
+		RunE: func(cmd *cobra.Command, args []string) error {
 			host, _ := catalog.ResolveHost(p.flags.catalog, args[0])
+			switch {
+			case !cmd.Flags().Changed("file") && len(args) == 2 && path.IsAbs(args[1]):
+				return usage("%s is not a role; to print a file, write --file before its path", args[1])
+			case cmd.Flags().Changed("file") && len(args) == 2:
+				return usage("--file finds the file in all roles of the host; leave the role out")
+			case cmd.Flags().Changed("file"):
+				return p.renderFile(host, file)
+			}
+
 			plan, err := p.planOf(host)
 			if err != nil {
 				return err
@@ -59,6 +74,41 @@ Exit codes: 0 printed, 1 the manifests of the host have errors.`,
 			return nil
 		},
 	}
+	cmd.Flags().StringVar(&file, "file", "", "print only the content of the file at this `path` on the host")
+	return cmd
+}
+
+// renderFile prints the content that the catalog declares for one file of a host.
+func (p *program) renderFile(host, name string) error {
+	if !path.IsAbs(name) {
+		return usage("--file takes the absolute path of a file on the host, such as /etc/motd")
+	}
+	if p.flags.format.value == formatJSON {
+		return usage("--file prints the file as it is; leave -o json out")
+	}
+
+	c, err := p.openCatalog()
+	if err != nil {
+		return err
+	}
+	defer c.Close() // a source is read from the open catalog
+	plan, found := c.Host(host)
+	if errs := p.printFindings(found); plan == nil {
+		return p.mistakes(errs, host)
+	}
+	file, err := plan.File(name)
+	if err != nil {
+		return err
+	}
+
+	p.out.verbatim(file.Content)
+	if file.HasSecrets {
+		p.say("the host replaces each ${secret:NAME} with that secret")
+	}
+	if file.IsWrittenOnce {
+		p.say("the host writes this content only if the file is missing")
+	}
+	return nil
 }
 
 // planOf returns what the catalog declares for a host. It prints the mistakes in the host's manifests.
