@@ -85,7 +85,7 @@ func (r *Report) printStep(w io.Writer, style text.Style, s *Step, o text.Option
 	for _, f := range s.Findings {
 		fmt.Fprintf(w, "  %s\n", text.Clean(f.Text))
 		for _, line := range f.Log {
-			fmt.Fprintf(w, "      %s\n", text.Clean(line))
+			fmt.Fprintf(w, "      %s\n", text.FileLine(line))
 		}
 	}
 	for line := range strings.Lines(s.Error) {

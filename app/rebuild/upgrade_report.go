@@ -79,8 +79,8 @@ func (r *UpgradeReport) Print(w io.Writer, style text.Style, o text.Options) {
 		if !o.Verbose {
 			log = tellingLines(log)
 		}
-		for _, line := range append(log, d.Diff...) {
-			fmt.Fprintf(w, "      %s\n", text.Clean(strings.ReplaceAll(line, "\t", "    ")))
+		for _, line := range append(log, text.DiffLines(d.Diff)...) {
+			fmt.Fprintf(w, "      %s\n", text.FileLine(line))
 		}
 		if i+1 == len(r.Decisions) || r.Decisions[i+1].Advice != d.Advice {
 			fmt.Fprintf(w, "  %s\n", text.Clean(d.Advice))
@@ -102,7 +102,7 @@ func (r *UpgradeReport) printNews(w io.Writer, style text.Style) {
 	for _, entry := range r.News {
 		fmt.Fprintln(w, style.Bold(text.Clean("news of "+entry.Package+" "+entry.Version+":")))
 		for line := range strings.SplitSeq(entry.Text, "\n") {
-			fmt.Fprintln(w, text.Clean(strings.ReplaceAll(line, "\t", "    ")))
+			fmt.Fprintln(w, text.FileLine(line))
 		}
 		fmt.Fprintln(w)
 	}

@@ -66,6 +66,7 @@ func (p *program) diffCatalog(versions []string, format string) error {
 	case formatJSON:
 		p.json(result)
 	case formatMarkdown:
+		p.out.filter.Tabs = true // a code block has no escapes
 		fmt.Fprint(p.out, markdownChanges(result))
 	default:
 		fmt.Fprint(p.out, textChanges(result))
@@ -100,8 +101,8 @@ func textChanges(r compare.Result) string {
 				fmt.Fprintf(&b, ": %s", text.Clean(fields))
 			}
 			b.WriteByte('\n')
-			for _, l := range c.lines() {
-				fmt.Fprintf(&b, "      %s\n", text.Clean(l))
+			for _, l := range text.DiffLines(c.lines()) {
+				fmt.Fprintf(&b, "      %s\n", l)
 			}
 		}
 	}

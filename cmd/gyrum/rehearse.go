@@ -109,7 +109,7 @@ func (p *program) printRehearsal(out io.Writer, r *rehearse.Result) {
 	for _, unit := range slices.Sorted(maps.Keys(r.Logs)) {
 		fmt.Fprintf(out, "\nthe log of %s in the copy:\n", text.Clean(unit))
 		for _, line := range r.Logs[unit] {
-			fmt.Fprintf(out, "      %s\n", text.Clean(line))
+			fmt.Fprintf(out, "      %s\n", text.FileLine(line))
 		}
 	}
 	if len(r.Skipped) > 0 {

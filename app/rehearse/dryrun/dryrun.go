@@ -9,12 +9,12 @@ import (
 	"io"
 	"os"
 	"slices"
-	"strings"
 
 	"gyrum.ai/app/discover"
 	"gyrum.ai/app/rehearse"
 	"gyrum.ai/app/rehearse/copyjob"
 	"gyrum.ai/app/rehearse/hostscan"
+	"gyrum.ai/app/ui/text"
 	"gyrum.ai/internal/system/inventory"
 )
 
@@ -126,8 +126,8 @@ func (c Change) lines() []string {
 		title += ": " + c.Detail
 	}
 	lines := []string{title}
-	for _, line := range c.Diff {
-		lines = append(lines, "      "+strings.ReplaceAll(line, "\t", "    "))
+	for _, line := range text.DiffLines(c.Diff) {
+		lines = append(lines, "      "+line)
 	}
 	return lines
 }

@@ -148,7 +148,7 @@ func (s *patching) planHosts() *jointPlan {
 	}
 	fmt.Fprint(s.Out, s.Style.PatchPlans(plans))
 	if len(patched) > 0 {
-		fmt.Fprintf(s.Out, "\n%s%s", text.PatchTerms(s.limits.MaxUnavailable, q.Patch.Reboot, s.limits.RebootTimeout), s.Style.Paused(&plan.Fleet, patched))
+		fmt.Fprintf(s.Out, "\n%s%s", s.Style.PatchTerms(s.limits.MaxUnavailable, q.Patch.Reboot, s.limits.RebootTimeout), s.Style.Paused(&plan.Fleet, patched))
 	}
 	return plan
 }

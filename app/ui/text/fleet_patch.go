@@ -24,14 +24,14 @@ func (l hostLines) add(host string, lines ...string) {
 }
 
 // section returns a title with the lines and their hosts, or "" if there are no lines.
-func (l hostLines) section(title string) string {
+func (l hostLines) section(s Style, title string) string {
 	if len(l) == 0 {
 		return ""
 	}
 	var b strings.Builder
-	b.WriteString(title + "\n")
+	b.WriteString(s.Bold(title) + "\n")
 	for _, line := range slices.Sorted(maps.Keys(l)) {
-		fmt.Fprintf(&b, "  %s   (%s)\n", Clean(words.OneLine(line)), someHosts(l[line]))
+		b.WriteString(s.hanging(fmt.Sprintf("  %s   (%s)", Clean(words.OneLine(line)), someHosts(l[line]))) + "\n")
 	}
 	return b.String()
 }
@@ -81,24 +81,25 @@ func (s Style) PatchPlans(plans map[string]*view.PatchPlan) string {
 			idle = append(idle, host)
 		}
 	}
-	all := packages.section(s.Bold("Install:")) + kernels.section(s.Bold("Remove old kernels:")) + resources.section(s.Bold("Restart or restore:")) +
-		reboots.section(s.Bold("Reboot:")) + left.section(s.Bold("Left as it is:")) + notes.section(s.Bold("Notes:")) + failed.section(s.Bold("Not included:"))
+	all := packages.section(s, "Install:") + kernels.section(s, "Remove old kernels:") +
+		resources.section(s, "Restart or restore:") + reboots.section(s, "Reboot:") +
+		left.section(s, "Left as it is:") + notes.section(s, "Notes:") + failed.section(s, "Not included:")
 	if len(held) > 0 {
-		all += "All updates are held back on " + someHosts(held) + ".\n"
+		all += s.Wrapped("All updates are held back on " + someHosts(held) + ".\n")
 	}
 	if len(idle) > 0 {
-		all += "Nothing to patch on " + someHosts(idle) + ".\n"
+		all += s.Wrapped("Nothing to patch on " + someHosts(idle) + ".\n")
 	}
 	return all
 }
 
-// PatchTerms returns the limits of a patch in a line.
-func PatchTerms(unavailable int, reboot bool, timeout time.Duration) string {
+// PatchTerms returns the limits of a patch.
+func (s Style) PatchTerms(unavailable int, reboot bool, timeout time.Duration) string {
 	reboots := "No host reboots."
 	if reboot {
 		reboots = fmt.Sprintf("Each reboots if that is due, and must be back within %s.", timeout)
 	}
-	return fmt.Sprintf("At most %s at a time. %s\n", words.Count(unavailable, "host"), reboots)
+	return s.Wrapped(fmt.Sprintf("At most %s at a time. %s\n", words.Count(unavailable, "host"), reboots))
 }
 
 // fleetUpdates returns a line about the patch level of all hosts, or "" if none reports it.

@@ -46,7 +46,7 @@ func (s Style) HostResult(r HostResult, width int) string {
 		}
 		line = strings.TrimRight(line, " \r\n")
 		if line != "" {
-			b.WriteString(strings.Repeat(" ", margin) + Clean(line) + "\n")
+			b.WriteString(strings.Repeat(" ", margin) + FileLine(line) + "\n")
 		}
 	}
 	return b.String()

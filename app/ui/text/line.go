@@ -221,9 +221,8 @@ func shortNote(it drift.Item) string {
 // diff writes the changed lines of a file below an item, coloured by the first byte of each line.
 func (s Style) diff(b *strings.Builder, lines []string) {
 	colours := map[byte]tint{'+': green, '-': red, '@': blue, '\\': dim, '(': dim, '.': dim}
-	for _, l := range lines {
-		shown := Clean(strings.ReplaceAll(l, "\t", "    "))
-		if colour, ok := colours[(l + " ")[0]]; ok {
+	for i, shown := range DiffLines(lines) {
+		if colour, ok := colours[(lines[i] + " ")[0]]; ok {
 			shown = s.paint(colour, shown)
 		}
 		b.WriteString(strings.Repeat(" ", indent) + shown + "\n")

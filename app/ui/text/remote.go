@@ -13,7 +13,7 @@ func FromHost(host string, outputs ...string) string {
 			return b.String() + host + " | (output truncated)\n"
 		}
 		if line = strings.TrimRight(line, " \r\n"); line != "" {
-			b.WriteString(host + " | " + Clean(line) + "\n")
+			b.WriteString(host + " | " + FileLine(line) + "\n")
 		}
 	}
 	return b.String()
@@ -33,11 +33,19 @@ func (s Style) Wrapped(message string) string {
 	lines := strings.Split(message, "\n")
 	for i, line := range lines {
 		isSentence := line == strings.TrimSpace(line)
-		if s.Width > 0 && isSentence {
-			lines[i] = strings.TrimSuffix(wrapLines(line, s.Width), "\n")
+		if isSentence {
+			lines[i] = s.hanging(line)
 		}
 	}
 	return strings.Join(lines, "\n")
+}
+
+// hanging returns a line that is broken to the terminal's width, with its continuations indented.
+func (s Style) hanging(line string) string {
+	if s.Width == 0 {
+		return line
+	}
+	return strings.TrimSuffix(wrapLines(line, s.Width), "\n")
 }
 
 // wrapLines breaks long lines between words, and indents their continuations.
