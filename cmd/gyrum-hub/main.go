@@ -13,6 +13,8 @@ import (
 	"syscall"
 
 	"github.com/spf13/cobra"
+
+	"gyrum.ai/app/ui/reference"
 )
 
 func main() {
@@ -45,6 +47,7 @@ Without a configuration, it listens only on localhost.`,
 		}
 		return nil
 	}
+	root.SetHelpFunc(reference.PrintHelp)
 	root.SetVersionTemplate("{{.Name}} {{.Version}}\n")
 	root.Flags().Bool("version", false, "print the version")
 	f := root.PersistentFlags()

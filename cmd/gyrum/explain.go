@@ -22,8 +22,8 @@ func newExplainCmd(p *program) *cobra.Command {
   TYPE, TYPE.FIELD       a resource type or one of its fields, such as file.mode
   role, host, catalog    one of the three kinds of file; also with .FIELD
   RULE                   a rule of validate or lint: R1 to R13, unknown-field, …
-  CODE, VERB, SEVERITY,  a word in the items of reports: the code of the reason, the verb
-  STATUS                 of the action, the severity, or the result
+  CODE, VERB, SEVERITY,  a word in the items of reports: the code of the reason,
+  STATUS                 the verb of the action, the severity, or the result
   RUN#ITEM               an item of a recorded run with the meaning of its words; see
                          gyrum show for RUN and ITEM
   TYPE:NAME              a resource of --host: where it is declared, with its defaults

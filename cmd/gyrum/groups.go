@@ -95,7 +95,6 @@ func isEnoughAlone(first string) bool {
 
 // addCommands adds the command with a name to root, or all commands if the name is empty.
 func addCommands(root *cobra.Command, p *program, only string) {
-	var order []*cobra.Command
 	for _, group := range commandGroups() {
 		root.AddGroup(&cobra.Group{ID: group.title, Title: group.title + ":"})
 		for _, c := range group.commands {
@@ -103,27 +102,26 @@ func addCommands(root *cobra.Command, p *program, only string) {
 				cmd := c.build(p)
 				cmd.GroupID = group.title
 				root.AddCommand(cmd)
-				order = append(order, cmd)
 			}
 		}
 	}
 	root.SetHelpCommandGroupID(rarelyNeeded)
 	root.SetCompletionCommandGroupID(rarelyNeeded)
-	listInOrder(root, order)
 }
 
-// listInOrder makes the help of root list its commands in an order, and cobra's own after them. All other lists stay sorted by name.
-func listInOrder(root *cobra.Command, order []*cobra.Command) {
-	rank := func(c *cobra.Command) int {
-		if at := slices.Index(order, c); at >= 0 {
-			return at
+// sortForHelp puts the commands of root in the order of their groups, and cobra's own after them.
+// All other lists stay sorted by name.
+func sortForHelp(root *cobra.Command) {
+	var order []string
+	for _, group := range commandGroups() {
+		for _, c := range group.commands {
+			order = append(order, c.name)
 		}
-		return len(order)
 	}
-	printUsage := root.UsageFunc()
-	root.SetUsageFunc(func(cmd *cobra.Command) error {
-		// Commands returns the slice that cobra prints.
-		slices.SortStableFunc(root.Commands(), func(a, b *cobra.Command) int { return cmp.Compare(rank(a), rank(b)) })
-		return printUsage(cmd)
+	order = append(order, "completion", "help")
+
+	// Commands returns cobra's own slice.
+	slices.SortStableFunc(root.Commands(), func(a, b *cobra.Command) int {
+		return cmp.Compare(slices.Index(order, a.Name()), slices.Index(order, b.Name()))
 	})
 }

@@ -7,6 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"gyrum.ai/app/ui/reference"
 )
 
 // overview is the help of gyrum itself. It fits 24 lines of 80 columns.
@@ -69,38 +71,28 @@ func printHelp(cmd *cobra.Command, _ []string) {
 	}
 }
 
-// printFullHelp prints cobra's own help.
+// printFullHelp prints the help of a command with all its rules, subcommands and flags.
 func printFullHelp(cmd *cobra.Command) {
-	cmd.LocalFlags().VisitAll(hideSwitchValues)
-	cmd.InheritedFlags().VisitAll(hideSwitchValues)
-
-	standard := new(cobra.Command).HelpFunc()
-	standard(cmd, nil)
-}
-
-// hideSwitchValues keeps pflag from printing "[=true|false]" after a flag, which it does for each
-// value with the method IsBoolFlag.
-func hideSwitchValues(flag *pflag.Flag) {
-	if flag.Value.Type() == "bool" {
-		flag.Value = struct{ pflag.Value }{flag.Value}
+	if !cmd.HasParent() {
+		sortForHelp(cmd)
 	}
+	reference.PrintHelp(cmd, nil)
 }
 
 func (h briefHelp) print(w io.Writer, cmd *cobra.Command) {
-	fmt.Fprintf(w, "Usage:\n  %s\n\nExamples:\n%s\n\n%s\n", cmd.UseLine(), cmd.Example, h.summary)
+	var groups []reference.FlagGroup
 	for _, group := range h.groups {
 		flags := pflag.NewFlagSet(group.title, pflag.ContinueOnError)
 		flags.SortFlags = false
 		for _, name := range group.names {
 			flags.AddFlag(cmd.Flags().Lookup(name))
 		}
-		flags.VisitAll(hideSwitchValues)
-		fmt.Fprintf(w, "\n%s:\n%s", group.title, flags.FlagUsagesWrapped(helpWidth))
+		groups = append(groups, reference.FlagGroup{Title: group.title, Flags: flags})
 	}
+
+	fmt.Fprint(w, reference.Help(cmd, h.summary, groups))
 	fmt.Fprintf(w, "\n\"gyrum help all %s\" has the rules, the exit codes and every flag.\n", strings.TrimPrefix(cmd.CommandPath(), "gyrum "))
 }
-
-const helpWidth = 80
 
 // newHelpCmd returns the help command. It replaces cobra's own, which ends with exit code 0 for unknown commands.
 func newHelpCmd() *cobra.Command {

@@ -1,4 +1,5 @@
-// Package reference turns the help texts of cobra commands into man pages. It does not depend on the commands of gyrum.
+// Package reference lays out the help texts of cobra commands, for a terminal and as man pages. It
+// does not depend on the commands of gyrum.
 package reference
 
 import (
