@@ -35,6 +35,7 @@ func commandGroups() []commandGroup {
 		{"Every day", []topCommand{
 			{"ssh", newSSHCmd},
 			{"lint", reading(newLintCmd)},
+			{"hosts", reading(newHostsCmd)},
 			{"explain", reading(newExplainCmd)},
 			{"secret", newSecretCmd},
 			{"role", newRoleCmd},

@@ -20,6 +20,7 @@ Change hosts:
   ssh apply      Show the same plan, and execute it after you confirm it
   ssh undo       Undo the last change
   ssh patch      Install package updates
+  ssh run        Run a command, without a plan or a record
 
 Look:
   ssh status     Show what the last check found on each host
@@ -33,7 +34,7 @@ Edit the catalog:
   explain        Describe a resource type, a field or a message
 
 Without ssh, these commands check or change this machine instead.
-There are also cleanup, doctor, pause, pin, init, bootstrap, plugin and fleet.
+See also hosts, cleanup, doctor, pause, pin, init, bootstrap, plugin and fleet.
 "gyrum help all" lists every command, and "gyrum help COMMAND" describes one.
 `
 

@@ -135,7 +135,7 @@ func addSSHDryRun(p *program, ssh *sshFlags, cmd *cobra.Command) {
 	cmd.Example += "\n  gyrum ssh rehearse web-1 --diff -- sh <setup.sh"
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		d := controller.DryRun{Role: f.save, Flags: forwarded(cmd, "diff", "save")}
-		d.Parse(args, cmd.ArgsLenAtDash())
+		d.Filters, d.Argv = controller.CutCommand(args, cmd.ArgsLenAtDash())
 		if err := f.validate(cmd, d.Argv); err != nil {
 			return err
 		} else if len(d.Argv) == 0 {

@@ -25,9 +25,9 @@ func newSSHCmd(p *program) *cobra.Command {
 		Short: "Adopt, check, apply, undo, patch and rehearse on hosts over SSH",
 		Long: `ssh runs gyrum on the hosts of a catalog through your own ssh. The destination is the
 field ssh of the host record, or else the host's name. Log in as root or as a user with sudo.
-The first contact uploads the program; gyrum ssh remove deletes it.
+Except for run, the first contact uploads the program; gyrum ssh remove deletes it.
 
-Without a filter, a command uses all hosts. Several whole names select each of those hosts.
+Without a filter, every command but run uses all hosts. Several whole names select each of those hosts.
 Otherwise a host must match every filter:
 
   web                    the name contains this; for commands that change hosts, the whole name
@@ -46,7 +46,7 @@ Exit codes are those of the local commands. An unreachable host is an error (1).
 	f.add(cmd, p)
 	return parentCommand(cmd, append(newSSHRelayCmds(p, f), newSSHCheckCmd(p, f), newSSHApplyCmd(p, f), newSSHUndoCmd(p, f), newSSHPatchCmd(p, f), newSSHAdoptCmd(p, f),
 		newSSHCleanupCmd(p, f), newSSHConfirmCmd(p, f), newSSHPauseCmd(p, f), newSSHHistoryCmd(p, f), newSSHShowCmd(p, f), newSSHUntrackedCmd(p, f),
-		newSSHJoinCmd(p, f))...)
+		newSSHJoinCmd(p, f), newSSHRunCmd(p, f))...)
 }
 
 func (f *sshFlags) add(cmd *cobra.Command, p *program) {

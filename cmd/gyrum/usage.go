@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"gyrum.ai/app/ssh/controller"
 	"gyrum.ai/app/ui/exit"
 	"gyrum.ai/app/ui/text"
 	"gyrum.ai/internal/drift"
@@ -151,6 +152,9 @@ func refuseEmpty(cmd *cobra.Command, args []string) error {
 	if empty != nil {
 		what, _ := pflag.UnquoteUsage(empty)
 		return usage(`--%s "": the value is empty; write a %s, or leave the flag out`, empty.Name, what)
+	}
+	if _, is := cmd.Annotations[takesCommand]; is { // another program may need an empty argument
+		args, _ = controller.CutCommand(args, cmd.ArgsLenAtDash())
 	}
 	if at := slices.Index(args, ""); at >= 0 {
 		return usage(`%s: argument %d is ""; write a name there, or leave it out`, cmd.CommandPath(), at+1)

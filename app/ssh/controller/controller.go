@@ -91,6 +91,9 @@ type Controller struct {
 	// checkout is the history of that catalog.
 	checkout *rollback.Checkout
 	hosts    []*host
+	// onlyLists is set if no host is contacted. Pools, and records that share a destination, can
+	// then be selected.
+	onlyLists bool
 	// words are the filters that selected the hosts without a check, as arguments of a command that changes hosts.
 	words string
 	// allWords also has those that need a check.

@@ -21,11 +21,19 @@ type DryRun struct {
 	Input                []byte
 }
 
-// Parse splits the arguments at the dash, unless a filter follows it, as a negated one must.
-func (d *DryRun) Parse(args []string, dash int) {
-	if d.Filters = args; dash >= 0 && dash < len(args) && !regexp.MustCompile(`^-|^[a-z_]+:|^label\..*=`).MatchString(args[dash]) {
-		d.Filters, d.Argv = args[:dash], args[dash:]
+// CutCommand splits the arguments at the dash. If a filter follows that, as a negated one must,
+// the command begins after a second dash.
+func CutCommand(args []string, dash int) (filters, argv []string) {
+	if dash < 0 || dash == len(args) {
+		return args, nil
 	}
+	if !regexp.MustCompile(`^-|^[a-z_]+:|^label\..*=`).MatchString(args[dash]) {
+		return args[:dash], args[dash:]
+	}
+	if second := slices.Index(args, "--"); second >= 0 {
+		return args[:second], args[second+1:]
+	}
+	return args, nil
 }
 
 // Run runs the command in a copy of each host. The exit code is the first one that is not 0.

@@ -280,6 +280,11 @@ func (f *fleet) Trial(_ context.Context, t *remote.Target) error {
 	return f.pass(f.hostOf(t), "trial of sshd")
 }
 
+// Exec implements controller.Transport. A fake host has no programs.
+func (*fleet) Exec(context.Context, *remote.Target, remote.Exec) (remote.Executed, error) {
+	return remote.Executed{}, errors.ErrUnsupported
+}
+
 // Follow and Limit have nothing to do, because the sshd of a fake host never moves.
 func (*fleet) Follow(context.Context, *remote.Target, *remote.Access) {}
 func (*fleet) Limit(time.Duration)                                    {}

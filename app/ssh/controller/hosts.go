@@ -140,6 +140,8 @@ func (c *Controller) selectToCheck(words string) (filter.Filter, error) {
 		}
 	}
 	switch {
+	case len(c.hosts) > 0 && c.onlyLists:
+		return f.observed, nil
 	case len(c.hosts) > 0:
 		return f.observed, c.checkDestinations()
 	case words == "":
@@ -196,7 +198,7 @@ func (c *Controller) loadHost(name string, f *filters) *host {
 	if h.findings = found; contact == nil {
 		return h
 	}
-	if h.Labels = contact.Labels; contact.Pool || excludes(f.record) {
+	if h.Labels = contact.Labels; contact.Pool && !c.onlyLists || excludes(f.record) {
 		return nil
 	}
 	h.schedule, h.failOnProblems = schedule.Interval(contact.CheckSchedule), contact.FailOnProblems

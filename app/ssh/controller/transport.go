@@ -12,6 +12,7 @@ type Transport interface {
 	Call(context.Context, *remote.Target, remote.Request) (*remote.Reply, error)
 	Run(ctx context.Context, t *remote.Target, r remote.Request, reconnect time.Duration) (*remote.Reply, error)
 	Reconnect(ctx context.Context, t *remote.Target, r remote.Request, within time.Duration) (*remote.Reply, error)
+	Exec(context.Context, *remote.Target, remote.Exec) (remote.Executed, error)
 	Follow(context.Context, *remote.Target, *remote.Access)
 	Trial(context.Context, *remote.Target) error
 	Release(*remote.Target)

@@ -68,6 +68,8 @@ type Target struct {
 	// proxy, unless empty, is the ProxyCommand. env, unless nil, replaces Client.Env.
 	proxy string
 	env   []string
+	// loginCommand, unless nil, replaces the command that starts gyrum.
+	loginCommand func(marker string) string
 	// singleAttempt leaves it to the caller to repeat a failed login.
 	singleAttempt bool
 	interactive   bool
@@ -129,10 +131,7 @@ var errNoexec = errors.New(`sudo's option noexec keeps gyrum from starting progr
 // startSession logs in and starts the program.
 func (c *Client) startSession(ctx context.Context, t *Target) (*session, error) {
 	go c.Programs.prepareOwn()
-	l, platform, err := c.connect(ctx, t)
-	if t.mayBeRateLimited(err) && awaitQuiet(ctx, t.Progress) == nil {
-		l, platform, err = c.connect(ctx, t)
-	}
+	l, platform, err := c.connectPastRateLimit(ctx, t)
 	if err != nil {
 		return nil, err
 	}

@@ -85,8 +85,12 @@ func (c *Client) startLogin(ctx context.Context, t *Target, patience time.Durati
 	if c.Config != "" {
 		args = append(args, "-F", c.Config)
 	}
+	command := c.remoteCommand
+	if t.loginCommand != nil {
+		command = t.loginCommand
+	}
 	// env finds ssh in the PATH of c.Env.
-	cmd := exec.CommandContext(l.ctx, "/usr/bin/env", append(args, "--", t.Destination, c.remoteCommand(l.marker))...)
+	cmd := exec.CommandContext(l.ctx, "/usr/bin/env", append(args, "--", t.Destination, command(l.marker))...)
 	cmd.Env, cmd.Stderr = c.Env, &l.stderr
 	if t.env != nil {
 		cmd.Env = t.env

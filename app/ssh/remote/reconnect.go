@@ -71,6 +71,15 @@ func (c *Client) tryPorts(ctx context.Context, t *Target, r Request) (reply *Rep
 	return reply, err
 }
 
+// connectPastRateLimit is connect with a second attempt if the first may have met a rate limit.
+func (c *Client) connectPastRateLimit(ctx context.Context, t *Target) (l *login, platform string, err error) {
+	l, platform, err = c.connect(ctx, t)
+	if t.mayBeRateLimited(err) && awaitQuiet(ctx, t.Progress) == nil {
+		return c.connect(ctx, t)
+	}
+	return l, platform, err
+}
+
 // mayBeRateLimited reports whether a login failed as it does beyond the limit of a firewall that the host is known to have.
 func (t *Target) mayBeRateLimited(err error) bool {
 	return t.RateLimited && !t.singleAttempt && FailureOf(err) == PortClosed

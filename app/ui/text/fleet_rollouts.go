@@ -27,14 +27,14 @@ func (s Style) RolloutList(all []view.Rollout, now time.Time) string {
 		}
 		rows = append(rows, []string{r.ID, state, localTime(r.Started), elapsed(r.Duration(now)), fmt.Sprintf("%d of %d", r.Changed(), len(r.Progress)), r.Title()})
 	}
-	return alignedRows(rows)
+	return AlignedRows(rows)
 }
 
 // Rollout returns one rollout with its changes and the result of each host.
 func (s Style) Rollout(r *view.Rollout, now time.Time) string {
 	var b strings.Builder
 	b.WriteString(strings.TrimPrefix(s.Rollouts([]view.Rollout{*r}, now), "\n") + "\n")
-	b.WriteString(alignedRows([][]string{{"Signed by", strings.Join(r.People, ", ")}, {"Started", localTime(r.Started)}, {"Finished", localTime(r.Finished)},
+	b.WriteString(AlignedRows([][]string{{"Signed by", strings.Join(r.People, ", ")}, {"Started", localTime(r.Started)}, {"Finished", localTime(r.Finished)},
 		{"Duration", elapsed(r.Duration(now))}, {"Soak", r.Text.Soak}}))
 	var changes [][]string
 	for _, what := range r.Text.What {
@@ -46,13 +46,13 @@ func (s Style) Rollout(r *view.Rollout, now time.Time) string {
 		}
 	}
 	if len(changes) > 0 {
-		b.WriteString("\n" + s.Bold("Changes:") + "\n" + alignedRows(changes))
+		b.WriteString("\n" + s.Bold("Changes:") + "\n" + AlignedRows(changes))
 	}
 	rows := [][]string{{"HOST", "WAVE", "RESULT", "STARTED", "DURATION"}}
 	for _, p := range r.Progress {
 		rows = append(rows, []string{p.Host, fmt.Sprint(r.Text.Wave(p.Host) + 1), r.Outcome(p), localTime(p.Started), elapsed(p.Took())})
 	}
-	b.WriteString("\n" + alignedRows(rows))
+	b.WriteString("\n" + AlignedRows(rows))
 	for _, p := range r.Progress {
 		if p.Result == approval.Failed && p.Log != "" {
 			b.WriteString("\n" + FromHost(p.Host, p.Log))
@@ -90,8 +90,8 @@ func elapsed(d time.Duration) string {
 	return Duration(d)
 }
 
-// alignedRows returns a table. Cells cannot add lines or columns.
-func alignedRows(rows [][]string) string {
+// AlignedRows returns a table. Cells cannot add lines or columns.
+func AlignedRows(rows [][]string) string {
 	var b strings.Builder
 	w := tabwriter.NewWriter(&b, 0, 0, 3, ' ', 0)
 	for _, row := range rows {

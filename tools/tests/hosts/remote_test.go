@@ -106,6 +106,24 @@ func TestSSHLogins(t *testing.T) {
 	realhost.OneRelease(t)
 	host := bootSSH(t, "t", realhost.WithArchive(), nil)
 	const stored = "/var/lib/gyrum/ssh/gyrum-*/gyrum"
+	host.sshCase("run", func(m *managed) {
+		m.put("hosts/pw.yaml", "name: pw\nssh: pw@t\nroles: []\n")
+		defer os.Remove(m.catalog + "/hosts/pw.yaml")
+
+		m.operator(0, "gyrum ssh run t pw -- id -un", "pw: ok\n  pw\n\nt: ok\n  nopw\n")
+		const names = ` 'a b' "it's" '$HOME' '*' '!!' 'two` + "\n" + `lines'`
+		m.Shell("mkdir /srv/run")
+		m.operator(0, "echo open sesame | gyrum ssh run t pw --sudo --sudo-password-file - -- env -C /srv/run touch"+names,
+			"pw, t: ok\n")
+		m.prints("cd /srv/run; rm"+names+" && ls | wc -l", "0")
+
+		const wait = " -- sh -c ': >/tmp/begun; while [ -e /srv/run ]; do sleep .1; done'"
+		defer m.Shell("rmdir /srv/run")
+		m.operator(1, "gyrum ssh run t"+wait+" & until [ -e /tmp/begun ]; do sleep .1; done; kill -INT $!; wait $!",
+			"may still be running")
+		m.operator(1, "gyrum ssh run t --timeout 1s"+wait, "no result within --timeout 1s")
+		m.prints("ls /var/lib/gyrum", "")
+	})
 	host.sshCase("the program is uploaded once", func(m *managed) {
 		m.operator(0, "gyrum ssh check", "first contact", "/var/lib/gyrum/ssh", "gyrum ssh remove", "1 in sync")
 		m.Shell("test $(sha256sum " + stored + " | cut -c-64) = $(echo " + stored + " | grep -oE '[0-9a-f]{64}')")
