@@ -205,7 +205,7 @@ func (e *Engine) newOriginFinder(b *baseline.Baseline) *originFinder {
 	maps.DeleteFunc(f.records, func(_ string, record baseline.Record) bool { return record.Dropped })
 	for id, record := range f.records {
 		present, _ := e.Resource(id)
-		if baseline.DeclarationOf(&present) == record.Declaration {
+		if record.Describes(&present) {
 			f.earlier[id] = present
 			continue
 		}
@@ -234,7 +234,7 @@ func (f *originFinder) setOrigins(ctx context.Context, differing []*plan.Step) {
 	for _, s := range undecided {
 		record := f.records[s.Resource.ID]
 		match, observed := matches[s.Resource.ID]
-		redeclared := record.Declaration != baseline.DeclarationOf(&s.Resource)
+		redeclared := !record.Describes(&s.Resource)
 		switch {
 		case !observed && redeclared:
 			s.Origin = drift.OriginUnknown
@@ -278,7 +278,7 @@ func (f *originFinder) decide(ctx context.Context, s *plan.Step) bool {
 	}
 	secrets := f.engine.secretsOf(ctx, &s.Resource)
 	sameSecrets := record.Secrets.Same(secrets)
-	redeclared := record.Declaration != baseline.DeclarationOf(&s.Resource) || !sameSecrets
+	redeclared := !record.Describes(&s.Resource) || !sameSecrets
 	switch {
 	case !mayBeEdited(s, record):
 		if redeclared {

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"gyrum.ai/app/adopt/sharing"
 	"gyrum.ai/app/discover"
 	"gyrum.ai/app/discover/role"
 	"gyrum.ai/app/rehearse/hostscan"
@@ -66,9 +67,13 @@ type Result struct {
 	Encrypted []discover.Encrypted `json:"encrypted,omitempty"`
 	// Differing are the resources that were declared before and are not in sync.
 	Differing []Differing `json:"differing,omitempty"`
-	// Shared has the existing roles that the record names in place of equal new ones, each with the
-	// other hosts that have it.
+	// Shared has the existing roles that the record names in place of equal or similar new ones, each
+	// with the other hosts that have it.
 	Shared map[string][]string `json:"shared,omitempty"`
+	// Offered has the merges that nobody has confirmed.
+	Offered []sharing.Merge `json:"offered,omitempty"`
+	// OnlyRole is the role to which the command that confirms them must be limited, if any.
+	OnlyRole string `json:"-"`
 	// MachineSpecific are the new resources that have an address or a name of this machine.
 	MachineSpecific []string `json:"machine_specific,omitempty"`
 	// LackingOnce are the declared copies of certbot's files that an apply would put back after a renewal.

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"slices"
 
 	"gyrum.ai/app/adopt/ansiblerun"
 	"gyrum.ai/app/discover"
@@ -43,17 +42,10 @@ func (t *Target) WriteMigration(m *ansiblerun.Result) (*Result, error) {
 	defer root.Close()
 	record := catalog.Locate(root.FS(), "hosts/"+t.Host+".yaml")
 	before, missing := root.ReadFile(record)
-	changed, secrets, err := m.WriteShared(root, t.Host)
-	if err != nil {
-		return nil, err
-	}
 	written, err := t.writeRoles(root, m.Roles, discover.Write)
 	if err != nil {
 		return nil, err
 	}
-	written.Written, written.Secrets = append(changed, written.Written...), append(secrets, written.Secrets...)
-	slices.Sort(written.Secrets)
-	written.Secrets = slices.Compact(written.Secrets)
 	_, _, err = t.declared(context.Background(), root)
 	if err == nil {
 		return written, nil

@@ -7,22 +7,37 @@ import (
 	"slices"
 	"strings"
 
+	"gyrum.ai/app/adopt/sharing"
 	"gyrum.ai/app/discover"
 	"gyrum.ai/app/ui/text"
 )
 
-// Share records that a new role was not written, because the record names an existing one that
-// some other hosts have.
-func (result *Result) Share(role, existing string, hosts []string) {
+// Share makes the merges of an offer, and records them.
+func (result *Result) Share(offer *sharing.Offer) error {
+	if err := offer.Write(); err != nil {
+		return err
+	}
+
+	for _, merge := range offer.Merges {
+		result.noteShared(merge)
+	}
+	return nil
+}
+
+// noteShared records that the host has a role of other hosts in place of its own.
+func (result *Result) noteShared(merge sharing.Merge) {
 	if result.Shared == nil {
 		result.Shared = map[string][]string{}
 	}
-	result.Shared[existing] = hosts
+	result.Shared[merge.Shared] = merge.Hosts
 
 	isOfRole := func(name string) bool {
-		return name == "host-roles/"+role+".yaml" || strings.HasPrefix(name, "host-roles/"+role+"/")
+		return name == "host-roles/"+merge.Own+".yaml" || strings.HasPrefix(name, "host-roles/"+merge.Own+"/")
 	}
 	result.Written = slices.DeleteFunc(result.Written, isOfRole)
+
+	isVariable := func(id string) bool { return slices.Contains(merge.Differing, id) }
+	result.MachineSpecific = slices.DeleteFunc(result.MachineSpecific, isVariable)
 }
 
 // Print writes the report. command is how the user adopts more, such as "gyrum ssh adopt web-1".
@@ -31,7 +46,7 @@ func (result *Result) Print(w io.Writer, command string) {
 		fmt.Fprintln(w, "wrote", name)
 	}
 	for _, role := range slices.Sorted(maps.Keys(result.Shared)) {
-		fmt.Fprintf(w, "shares the equal role %s with %s, so an edit of it now reaches this host too\n",
+		fmt.Fprintf(w, "shares the role %s with %s, so an edit of it now reaches this host too\n",
 			role, strings.Join(result.Shared[role], ", "))
 	}
 	for _, name := range result.Secrets {

@@ -5,16 +5,17 @@ import (
 	"strings"
 	"testing"
 
+	"gyrum.ai/app/adopt/sharing"
 	"gyrum.ai/app/discover"
 )
 
 func TestASharedRoleIsNotReportedAsWritten(t *testing.T) {
 	result := Result{Written: []string{"host-roles/users-b.yaml"}}
-	result.Share("users-b", "users", []string{"a"})
+	result.noteShared(sharing.Merge{Own: "users-b", Shared: "users", Hosts: []string{"a"}})
 
 	var got strings.Builder
 	result.Print(&got, "gyrum ssh adopt b")
-	const want = "shares the equal role users with a, so an edit of it now reaches this host too\n" +
+	const want = "shares the role users with a, so an edit of it now reaches this host too\n" +
 		"checked: this machine is in sync with the new roles\n"
 	if got.String() != want {
 		t.Errorf("got\n%s", &got)

@@ -20,6 +20,10 @@ func (result *Result) printSteps(w io.Writer, command string) {
 		steps = append(steps, "to keep files of the last list as text, read them, "+
 			"leave out each that still shows a secret, and run: "+plainCommand(result.Encrypted, command))
 	}
+	if len(result.Offered) > 0 {
+		again := commandFor(discover.Omission{Role: result.OnlyRole}, command)
+		steps = append(steps, "to share the similar roles as shown above, run: "+again+" --auto-confirm")
+	}
 	additions := result.additions(command)
 	if len(additions)+len(steps) > maxSteps {
 		additions = []string{strings.Join(additions, " && ")}

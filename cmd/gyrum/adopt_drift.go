@@ -25,16 +25,13 @@ type driftFlags struct {
 
 func (f *driftFlags) add(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&f.enabled, "drift", false, "keep manual edits of declared resources in the catalog")
-	cmd.Flags().BoolVar(&f.autoConfirm, "auto-confirm", false, "with --drift, write the catalog without asking")
+	cmd.Flags().BoolVar(&f.autoConfirm, "auto-confirm", false, "change existing roles without asking")
 }
 
 // options checks the command line of adopt, and returns what --drift takes from it.
 func (f *driftFlags) options(cmd *cobra.Command, resources []string, role string, plain bool) (keeping.Options, error) {
 	o := keeping.Options{Resources: resources, Role: role, Plain: plain, AutoConfirm: f.autoConfirm}
 	if !f.enabled {
-		if f.autoConfirm {
-			return o, usage("--auto-confirm needs --drift; otherwise adopt does not ask")
-		}
 		return o, nil
 	}
 	for _, name := range []string{"machine", "from-ansible", "run", "watch"} {

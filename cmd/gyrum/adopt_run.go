@@ -3,6 +3,8 @@ package main
 import (
 	"fmt"
 	"io"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -10,6 +12,7 @@ import (
 
 	"gyrum.ai/app/adopt"
 	"gyrum.ai/app/adopt/ansiblerun"
+	"gyrum.ai/app/adopt/sharing"
 	"gyrum.ai/app/ui/exit"
 	"gyrum.ai/app/ui/term"
 	"gyrum.ai/app/ui/text"
@@ -85,16 +88,42 @@ func (p *program) adoptByRunning(cmd *cobra.Command, path string, a *ansibleFlag
 	if err != nil {
 		return fmt.Errorf("the catalog is unchanged: %w", err)
 	}
-	m.Share(p.flags.catalog, o.Host)
 	written, err := p.adoptionTarget(cmd, o.Host).WriteMigration(m)
 	if written == nil {
 		return err
+	}
+	if err == nil {
+		err = p.shareConverted(o.Host, m, written)
 	}
 	p.print(migrated{written.Written, written.Secrets, m}, func() { printMigration(p.out, "Ansible and the new roles", written, m) })
 	if err == nil && !m.Equivalent {
 		return exit.With(drift.ExitDrift, nil)
 	}
 	return err
+}
+
+// shareConverted merges the new roles into those that the same playbook has given other hosts.
+func (p *program) shareConverted(host string, m *ansiblerun.Result, written *adopt.Result) error {
+	modules, err := p.store()
+	if err != nil {
+		return err
+	}
+	defer modules.Close()
+
+	h := sharing.Host{Name: host, Catalog: p.flags.catalog, Modules: modules, IsConverted: true}
+	for _, r := range m.Roles {
+		h.New = append(h.New, r.Name)
+	}
+	offer, err := h.Similar()
+	if err != nil {
+		return err
+	}
+
+	if p.flags.format.value != formatJSON {
+		offer.Print(p.out, p.style())
+	}
+	written.Notes = append(written.Notes, offer.Apart...)
+	return written.Share(offer)
 }
 
 func printMigration(out io.Writer, both string, written *adopt.Result, m *ansiblerun.Result) {
@@ -107,8 +136,8 @@ func printMigration(out io.Writer, both string, written *adopt.Result, m *ansibl
 	for _, note := range written.Notes {
 		fmt.Fprintln(out, "note:", text.Clean(note))
 	}
-	for _, s := range m.Shared {
-		fmt.Fprintf(out, "shares the role %s with an earlier host; its own values are in its record\n", s.Name)
+	for _, role := range slices.Sorted(maps.Keys(written.Shared)) {
+		fmt.Fprintf(out, "shares the role %s with an earlier host; its own values are in its record\n", role)
 	}
 	fmt.Fprintf(out, "The roles hold the values of host %s. To give a role variables, declare them under values and write ${value:NAME}.\n", text.Clean(m.InventoryHost))
 	list := func(title string, findings []ansiblerun.Finding) {

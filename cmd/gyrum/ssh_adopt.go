@@ -17,10 +17,13 @@ func newSSHAdoptCmd(p *program, f *sshFlags) *cobra.Command {
 		Short: "Write roles from a whole host or single resources, or store its facts",
 		Long: `adopt runs gyrum adopt on each host and writes the roles into your catalog, which it creates if
 there is none. A new destination gets a host record, named after it or by --host. A role whose
-name other hosts use is written as ROLE-HOST. If it has no secrets and equals a role of theirs,
-the record names that role instead. Secrets and private files are encrypted for your key into
-secrets/HOST/, so that a second host can use them. Without a key that can decrypt, they stay on
-the host, in /etc/gyrum/secrets. What is not adopted is listed with the reason.
+name other hosts use is written as ROLE-HOST. Secrets and private files are encrypted for your
+key into secrets/HOST/, so that a second host can use them. Without a key that can decrypt, they
+stay on the host, in /etc/gyrum/secrets. What is not adopted is listed with the reason.
+
+If a new role equals one of other hosts, the record names that role instead. If the two are only
+similar, adopt offers to merge them: what differs becomes the host's name, a value, or a file
+for each host. It shows the edits and asks. Every host keeps exactly the same resources.
 
 ` + driftHelp,
 		Example: `  gyrum ssh adopt web-1
@@ -35,7 +38,7 @@ the host, in /etc/gyrum/secrets. What is not adopted is listed with the reason.
 			for _, name := range units {
 				a.Things = append(a.Things, "systemd_unit:"+name)
 			}
-			a.Drift = edits.enabled
+			a.Drift, a.AutoConfirm = edits.enabled, edits.autoConfirm
 			if err := cmp.Or(a.Parse(args, p.flags.host), f.validate(p.flags.stateDir)); err != nil {
 				return usage("%w", err)
 			}

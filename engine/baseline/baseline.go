@@ -104,6 +104,12 @@ func NewRecord(r *drift.Resource, observed json.RawMessage, secrets *Secrets) Re
 	return record
 }
 
+// Describes reports whether a resource asks for what it did when the record was made. The name of a
+// source does not matter, nor whether the content comes from a template.
+func (r Record) Describes(res *drift.Resource) bool {
+	return r.Declaration == DeclarationOf(res) || SameDocument(r.View, res.View)
+}
+
 // errNoContent is returned for the content of an earlier declaration.
 var errNoContent = errors.New("only the digest of the earlier content is known")
 

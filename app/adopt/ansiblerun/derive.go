@@ -51,9 +51,7 @@ type deriver struct {
 	required []string
 	roleName string
 
-	roles []*discover.Role
-	// usualNames has the names that the roles would have in an empty catalog.
-	usualNames                []string
+	roles                     []*discover.Role
 	notConverted, notCompared []Finding
 }
 

@@ -8,6 +8,7 @@
 package ansiblerun
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -48,9 +49,7 @@ type Options struct {
 // Result has the new roles and what the comparison found.
 type Result struct {
 	Roles         []*discover.Role `json:"-"`
-	Shared        []Shared         `json:"-"`
-	usualNames    []string
-	InventoryHost string `json:"inventory_host"`
+	InventoryHost string           `json:"inventory_host"`
 	// Equivalent is true if Differences and NotConverted are empty.
 	Equivalent   bool      `json:"equivalent"`
 	Differences  []Finding `json:"differences"`
@@ -117,7 +116,7 @@ func (c copies) verify(ctx context.Context, first *recording, o Options) (*Resul
 		r.Requires = append(r.Requires, d.required...)
 	}
 	return &Result{
-		Roles: d.roles, usualNames: d.usualNames, InventoryHost: first.Host, Equivalent: len(found.differences)+len(d.notConverted) == 0,
+		Roles: d.roles, InventoryHost: first.Host, Equivalent: len(found.differences)+len(d.notConverted) == 0,
 		Differences: d.publish(found.differences), NotConverted: d.publish(d.notConverted),
 		NotCompared: d.publish(append(d.notCompared, found.notCompared...)),
 	}, nil
@@ -218,3 +217,11 @@ func keys[M ~map[string]V, V any](all ...M) []string { return hostscan.Keys(all.
 
 // oneOf reports whether word is in a list that is separated by white space.
 func oneOf(word, list string) bool { return slices.Contains(strings.Fields(list), word) }
+
+// StoreSecrets stores the secrets of all roles on this machine.
+func (m *Result) StoreSecrets() (err error) {
+	for _, r := range m.Roles {
+		err = cmp.Or(err, discover.StoreSecrets(discover.ThisHost(), r))
+	}
+	return err
+}

@@ -58,11 +58,7 @@ func (d *deriver) newRole(origin string, o Options) (*discover.Role, error) {
 		base = strings.TrimSuffix(origin, filepath.Ext(origin))
 	}
 	base = discover.RoleName(d.hidden.Redact(base))
-	usual := base
-	for i := 2; slices.Contains(d.usualNames, usual); i++ {
-		usual = fmt.Sprintf("%s-%d", base, i)
-	}
-	if d.usualNames = append(d.usualNames, usual); o.Taken(base) || base == "host" { // every host has the role "host"
+	if o.Taken(base) || base == "host" { // every host has the role "host"
 		base = discover.RoleName(base + "-" + o.Host)
 	}
 	name := base

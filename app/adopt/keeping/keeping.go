@@ -177,7 +177,7 @@ func (r *Run) Do(ctx context.Context, found *Found) error {
 	if err != nil {
 		return err
 	}
-	outcome := &result{Patch: patch, Diffs: diffs(patch), Differing: []string{}}
+	outcome := &result{Patch: patch, Diffs: Diffs(patch.Files), Differing: []string{}}
 	if r.PrintJSON != nil {
 		r.Out = io.Discard
 		defer func() { r.PrintJSON(outcome) }()

@@ -19,11 +19,11 @@ const ignoreDays = 14
 
 func count(edits int) string { return words.Count(edits, "manual edit") }
 
-// diffs returns all lines that a patch changes, by file. It hides what looks like a secret only in the lines around them, because the
+// Diffs returns all lines that a patch changes, by file. It hides what looks like a secret only in the lines around them, because the
 // user must be able to read what enters the catalog.
-func diffs(patch *manualedit.Patch) map[string][]string {
+func Diffs(files []manualedit.File) map[string][]string {
 	all := map[string][]string{}
-	for _, file := range patch.Files {
+	for _, file := range files {
 		if !filediff.IsText(file.Before) || !filediff.IsText(file.After) {
 			all[file.Name] = []string{fmt.Sprintf("@@ not text: %d bytes in place of %d", len(file.After), len(file.Before))}
 			continue

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"maps"
 	"net/netip"
 	"os"
 	"path/filepath"
@@ -33,6 +32,10 @@ type Adoption struct {
 	Plain, Machine                bool
 	// Drift is set for KeepEdits, whose Things may be of any type.
 	Drift bool
+	// AutoConfirm shares similar roles without a question.
+	AutoConfirm bool
+
+	revisions revisions
 }
 
 // Parse sorts the arguments of the command, and checks them. host is Options.Host.
@@ -122,6 +125,7 @@ func (a *Adoption) Run(c *Controller) error {
 	if a.Watch {
 		timeout = changeTimeout
 	}
+	a.revisions.dirs = map[string]string{}
 	c.begin(len(a.Destinations), timeout)
 	for _, destination := range a.Destinations {
 		h := &host{}
@@ -133,7 +137,8 @@ func (a *Adoption) Run(c *Controller) error {
 		c.tally.finished()
 		c.printResult(h)
 	}
-	return c.finish(nil)
+	err := a.revisions.write(c)
+	return cmp.Or(err, c.finish(nil))
 }
 
 func (a *Adoption) adopt(c *Controller, h *host, destination string) (err error) {
@@ -177,9 +182,12 @@ func (a *Adoption) adopt(c *Controller, h *host, destination string) (err error)
 	}
 	if r.TakenRoles = a.takenRoles(c, h, r.Files); a.Role != "" {
 		r.Args = append(r.Args, "--role="+a.Role)
-	} else {
-		r.Shareable = c.shareableRoles(h)
 	}
+	revision, err := a.revision(c, h)
+	if err != nil {
+		return err
+	}
+	r.TakenRoles = slices.DeleteFunc(r.TakenRoles, func(role string) bool { return slices.Contains(revision.Roles, role) })
 	if a.Plain {
 		r.Args = append(r.Args, "--plain")
 	}
@@ -193,23 +201,27 @@ func (a *Adoption) adopt(c *Controller, h *host, destination string) (err error)
 	if h.result = c.call(h, r); h.result.Exit != drift.ExitOK && h.result.Exit != drift.ExitDrift {
 		return errors.New(h.result.Stderr)
 	}
-	return c.storeAndReport(r, h.result, receiver)
+	return a.storeAndReport(c, r, h.result, receiver, revision)
 }
 
 // storeAndReport stores the reply to an adopt request, and replaces its output by the report.
-func (c *Controller) storeAndReport(r remote.Request, reply *remote.Reply, receiver *remote.Receiver) error {
+func (a *Adoption) storeAndReport(c *Controller, r remote.Request, reply *remote.Reply, receiver *remote.Receiver,
+	revision remote.Revision,
+) error {
 	var result adopt.Result
 	err := json.Unmarshal([]byte(reply.Stdout), &result)
 	if err != nil {
 		return fmt.Errorf("nothing was written: the host returned no report: %w", err)
 	}
 
-	shared, err := c.storeAdopted(r, reply, receiver)
+	added, err := c.storeAdopted(r, reply, receiver, revision)
 	if err != nil {
 		return err
 	}
-	for role, existing := range shared {
-		result.Share(role, existing, r.Shareable[existing])
+
+	// The roles are stored, so a failure must not take the host's record away.
+	if err := a.share(c, c.sharingHost(r.Host, added), &result); err != nil {
+		result.Notes = append(result.Notes, "no similar role was shared: "+err.Error())
 	}
 
 	var report strings.Builder
@@ -220,23 +232,6 @@ func (c *Controller) storeAndReport(r remote.Request, reply *remote.Reply, recei
 	}
 	reply.Stdout = report.String()
 	return err
-}
-
-// shareableRoles returns the roles that a host neither has nor deactivates, each with its hosts.
-func (c *Controller) shareableRoles(h *host) map[string][]string {
-	hosts := map[string][]string{}
-	for _, name := range c.catalog.HostNames() {
-		roles, _ := c.catalog.Effective(name)
-		for _, r := range roles {
-			hosts[r.Name] = append(hosts[r.Name], name)
-		}
-	}
-
-	maps.DeleteFunc(hosts, func(_ string, names []string) bool { return slices.Contains(names, h.Name) })
-	for _, off := range c.catalog.Deactivated(h.Name) {
-		delete(hosts, off.Name)
-	}
-	return hosts
 }
 
 // adoptFacts asks a host for its facts, and writes them into its record.
@@ -265,13 +260,13 @@ func (c *Controller) adoptFacts(h *host, r remote.Request) error {
 }
 
 // storeAdopted writes the roles and the secrets of a reply into the catalog.
-func (c *Controller) storeAdopted(r remote.Request, reply *remote.Reply, receiver *remote.Receiver,
-) (shared map[string]string, err error) {
-	shared, err = remote.StoreAdopted(c.Catalog, r, reply, c.Modules, receiver)
+func (c *Controller) storeAdopted(r remote.Request, reply *remote.Reply, receiver *remote.Receiver, revision remote.Revision,
+) (added []string, err error) {
+	added, err = remote.StoreAdopted(c.Catalog, r, reply, c.Modules, receiver, revision)
 	if err == nil && receiver != nil && receiver.Pinned {
 		c.atConsole(func() { c.Say(secrets.PinnedNote) })
 	}
-	return shared, err
+	return added, err
 }
 
 // takenRoles returns the names that a host may not write to. It may extend a YAML role that only it has, or that --role names.

@@ -89,7 +89,7 @@ func (d *DryRun) save(c *Controller, h *host, r remote.Request) *remote.Reply {
 	}
 	reply := c.call(h, r)
 	if len(reply.Written) > 0 {
-		_, err := c.storeAdopted(r, reply, receiver)
+		_, err := c.storeAdopted(r, reply, receiver, remote.Revision{})
 		if err != nil {
 			reply.Exit, reply.Stderr = drift.ExitError, fmt.Sprintln(reply.Stderr+err.Error())
 		}

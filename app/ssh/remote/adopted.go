@@ -21,12 +21,18 @@ import (
 	"gyrum.ai/engine/plugin"
 )
 
+// Revision has the merged roles that a host may change. It has got them with its own values filled
+// in, so what it returns for them is not stored. That stays in a catalog in the empty directory Dir.
+type Revision struct {
+	Roles []string
+	Dir   string
+}
+
 // StoreAdopted writes the roles that a host returned for an adopt request into the catalog in dir, and adds them to the host's
 // record. It writes nothing if they are invalid, or would affect other hosts or give this one their secrets.
-// receiver is nil unless the request asked for secrets. shared maps each role that was not written
-// to the equal one that the record names in its place.
-func StoreAdopted(dir string, r Request, reply *Reply, store *plugin.Store, receiver *Receiver,
-) (shared map[string]string, err error) {
+// receiver is nil unless the request asked for secrets. added has the roles that are new.
+func StoreAdopted(dir string, r Request, reply *Reply, store *plugin.Store, receiver *Receiver, revision Revision,
+) (added []string, err error) {
 	written := reply.Written
 	ofRole := regexp.MustCompile(`^host-roles/([a-z0-9][a-z0-9_-]*)(\.yaml|/files/\PC+)$`)
 	ofSecret := regexp.MustCompile(`/[\w.-]+\.age$`)
@@ -49,33 +55,31 @@ func StoreAdopted(dir string, r Request, reply *Reply, store *plugin.Store, rece
 		return slices.Index(reply.RoleOrder, a) - slices.Index(reply.RoleOrder, b)
 	})
 
-	shared = r.share(os.DirFS(dir), written, roles)
-	tried := maps.Clone(written)
-	for i, role := range roles {
-		if shared[role] != "" {
-			roles[i] = shared[role]
-			maps.Copy(tried, readRole(os.DirFS(dir), roles[i]))
+	if revision.Dir == "" {
+		if revision.Dir, err = os.MkdirTemp("", "gyrum-adopt-"); err != nil {
+			return nil, err
 		}
+		defer os.RemoveAll(revision.Dir)
 	}
 
-	err = tryAdopted(r, tried, roles, store)
+	err = tryAdopted(revision.Dir, r, written, roles, store)
 	if err == nil {
 		err = receiver.Store(dir, r.Host, sealed)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("nothing was written: %w", err)
 	}
-	maps.DeleteFunc(written, func(name string, _ []byte) bool { return path.Dir(name) == r.secretsDir() })
-	return shared, addRoles(dir, r.Host, roles, written)
+
+	maps.DeleteFunc(written, func(name string, _ []byte) bool {
+		m := ofRole.FindStringSubmatch(name)
+		return m == nil || slices.Contains(revision.Roles, m[1])
+	})
+	err = addRoles(dir, r.Host, roles, written)
+	return slices.DeleteFunc(roles, func(role string) bool { return r.Files["host-roles/"+role+".yaml"] != nil }), err
 }
 
-// tryAdopted validates the roles in a catalog that has only what the host was sent.
-func tryAdopted(r Request, written map[string][]byte, roles []string, store *plugin.Store) error {
-	dir, err := os.MkdirTemp("", "gyrum-adopt-")
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(dir)
+// tryAdopted validates the roles in a new catalog in dir, which has only what the host was sent.
+func tryAdopted(dir string, r Request, written map[string][]byte, roles []string, store *plugin.Store) (err error) {
 	files := maps.Clone(r.Files)
 	for name, source := range r.Sources {
 		if files[name], err = source.Open(); err != nil {

@@ -164,7 +164,7 @@ func TestAnAdoptedHostWritesOnlyItsOwnRoles(t *testing.T) {
 	} {
 		dir := t.TempDir()
 		put(t, dir+"/hosts/a.yaml", record)
-		_, err := StoreAdopted(dir, r, &Reply{Written: map[string][]byte{file[0]: []byte(file[1])}}, store, nil)
+		_, err := StoreAdopted(dir, r, &Reply{Written: map[string][]byte{file[0]: []byte(file[1])}}, store, nil, Revision{})
 		_, missing := os.Stat(filepath.Join(dir, file[0]))
 		if (err == nil) != (i == 0) || (missing == nil) != (i == 0) {
 			t.Errorf("%q: %v; the file: %v", file, err, missing)
@@ -199,7 +199,7 @@ func TestAnAdoptedHostAddsOnlyNewSecretsOfItsOwn(t *testing.T) {
 		root.Close()
 		role := `{role: own, version: 1, resources: [{type: file, path: /x, mode: "0600", content: {secret_ref: "age:` + name + `"}}]}`
 		written := map[string][]byte{"host-roles/own.yaml": []byte(role), name: sealed}
-		_, err = StoreAdopted(dir, r, &Reply{Written: written}, store, receiver)
+		_, err = StoreAdopted(dir, r, &Reply{Written: written}, store, receiver, Revision{})
 		stored, _ := os.ReadFile(filepath.Join(dir, name))
 		if value, _ := id.Decrypt(stored); (err == nil) != (i == 0) || (string(value) == "hunter2") != (i == 0) {
 			t.Errorf("%s: %v; the value is %q", name, err, value)

@@ -100,8 +100,6 @@ type Request struct {
 	Ledger ledger.Question
 	// TakenRoles are the role names that adopt must not use.
 	TakenRoles []string
-	// Shareable has the roles that only other hosts have, with these hosts. The host does not get it.
-	Shareable map[string][]string `json:"-"`
 	// SecretsTo, if set, is the age recipient for the secrets that adopt finds. TakenSecrets are the files that it must not use.
 	SecretsTo    string
 	TakenSecrets []string

@@ -7,16 +7,19 @@ import (
 	"gyrum.ai/tools/tests/realhost"
 )
 
-// similarServer has a service whose configuration names the server's address, which is $1. Its
-// debconf has three password questions, of which two were asked, and one of a missing package.
+// similarServer has a service whose configuration names the server's address, which is $1, and its
+// name, which is $2. The service also has a private file, and rules of another length on each host.
+// Its debconf has three password questions, of which two were asked, and one of a missing package.
 const similarServer = `
 useradd -m ann
 usermod -p '!' pw
 rm /etc/sudoers.d/test
 systemctl restart ssh
 echo 'ann ALL=(ALL) ALL' >/etc/sudoers.d/ann
-{ seq 5; echo "listen $1"; } >/etc/shop.conf
-printf '[Service]\nUser=ann\nExecStart=/usr/bin/tail -f /etc/shop.conf\n' >/etc/systemd/system/shop.service
+{ seq 5; echo "name $2.example"; echo "listen $1"; } >/etc/shop.conf
+{ seq 6; [ $2 = t ] || echo more; } >/etc/shop.rules
+echo "workers for $2" | install -m 600 -o ann /dev/stdin /etc/shop.workers
+printf '[Service]\nUser=ann\nExecStart=/usr/bin/tail -f %s\n' "$(echo /etc/shop.*)" >/etc/systemd/system/shop.service
 systemctl start shop
 debconf-set-selections <<END
 sudo sudo/erased password
@@ -34,8 +37,9 @@ func TestSimilarServersShareRoles(t *testing.T) {
 	other := bootSSH(t, "u", realhost.WithArchive(), network)
 	m.Shell("echo " + other.Address() + " u >>/etc/hosts")
 	other.Write("/etc/ssh/keys", m.Shell("cat /etc/ssh/keys")+"\n")
-	for _, server := range []*managed{m, other} {
-		server.Shell("set -- " + server.Address() + similarServer)
+	servers := map[string]*managed{"t": m, "u": other}
+	for name, server := range servers {
+		server.Shell("set -- " + server.Address() + " " + name + similarServer)
 	}
 
 	first := m.operator(0, "mkdir ~/new; cd ~/new; gyrum ssh adopt root@u",
@@ -45,7 +49,8 @@ func TestSimilarServersShareRoles(t *testing.T) {
 	}
 
 	second := m.operator(0, "cd ~/new; gyrum ssh adopt root@t", "wrote host-roles/shop-t.yaml",
-		"shares the equal role users with u", "shares the equal role sudo with u", "in sync with the new roles")
+		"shares the role users with u", "shares the role sudo with u", "in sync with the new roles",
+		"t can share the role shop with u", "+listen {{.values.listen}}", "gyrum ssh adopt t --auto-confirm")
 	if strings.Contains(second, "sudo-t") {
 		t.Errorf("the report names a role that was not written:\n%s", second)
 	}
@@ -57,17 +62,31 @@ func TestSimilarServersShareRoles(t *testing.T) {
 	m.Write("/etc/sudoers.d/ann", "ann ALL=(ALL) NOPASSWD: ALL\n")
 	m.operator(2, "cd ~/new; gyrum ssh adopt t --drift --auto-confirm", "--role sudo")
 
-	// One edit reaches both, and so does the template of the guide.
+	// Without an answer, the roles have stayed apart.
+	m.prints("cd /home/op/new; tail -1 host-roles/shop/files/shop.conf", "listen "+other.Address())
+	m.operator(0, "cd ~/new; gyrum ssh adopt t --auto-confirm", "shares the role shop with u")
+	m.prints("cd /home/op/new; ls host-roles | grep -c shop; /opt/gyrum/gyrum lint", "2")
+
+	// Each host keeps an edit of its own file, also before its next check.
+	for name, server := range servers {
+		server.Shell("echo edited on " + name + " >>/etc/shop.rules")
+		m.operator(0, "cd ~/new; gyrum ssh adopt "+name+" --drift --auto-confirm file:/etc/shop.rules", "kept 1 manual edit")
+	}
+
+	m.operator(1, "cd ~/new; gyrum ssh adopt t --plain file:/etc/shop.workers",
+		"gyrum ssh adopt role:shop --plain file:/etc/shop.workers")
+	m.operator(0, "cd ~/new; gyrum ssh adopt role:shop --plain file:/etc/shop.workers")
+
+	// One edit reaches both, and each gets its own files back.
+	for _, server := range servers {
+		server.Shell("rm /etc/shop.*")
+	}
 	m.operator(0, `set -e; cd ~/new
 		sed -i 's|ann ALL=(ALL) ALL|ann ALL=(ALL) /usr/bin/id|' $(grep -rl 'ann ALL' host-roles)
-		rm -r host-roles/shop-t*
-		sed -i s/shop-t/shop/ hosts/t.yaml
-		echo address: `+m.Address()+` >>hosts/t.yaml
-		echo address: `+other.Address()+` >>hosts/u.yaml
-		sed -i 's/listen .*/listen {{.host.address}}/' host-roles/shop/files/shop.conf
-		sed -i -e '/^resources:/i values: {}' -e 's/source: shop.conf/template: shop.conf/' host-roles/shop.yaml
+		sed -i 's/workers for/threads for/' host-roles/shop/files/shop.workers
 		gyrum ssh apply --auto-confirm`, "2 hosts converged")
-	for _, server := range []*managed{m, other} {
-		server.prints("sudo -lU ann | tail -1 | xargs; tail -1 /etc/shop.conf", "(ALL) /usr/bin/id\nlisten "+server.Address())
+	for name, server := range servers {
+		server.prints("sudo -lU ann | tail -1 | xargs; tail -2 /etc/shop.conf; tail -1 /etc/shop.rules; cat /etc/shop.workers",
+			"(ALL) /usr/bin/id\nname "+name+".example\nlisten "+server.Address()+"\nedited on "+name+"\nthreads for "+name)
 	}
 }

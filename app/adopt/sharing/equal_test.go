@@ -1,4 +1,4 @@
-package remote
+package sharing
 
 import (
 	"maps"
@@ -6,20 +6,10 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"gyrum.ai/engine"
-	"gyrum.ai/plugins"
 )
 
-func TestAnAdoptedHostSharesOnlyWhatItHasSent(t *testing.T) {
-	store, err := engine.OpenPlugins(plugins.Modules(), "", nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer store.Close()
-
+func TestOnlyEqualRolesAreSharedWithoutAQuestion(t *testing.T) {
 	const (
-		record = "name: b\nroles: []\n"
 		user   = "resources: [{type: user, name: ann}]\n"
 		site   = "resources: [{type: file, path: /x, source: site}]\n"
 		secret = `resources: [{type: file, path: /x, mode: "0600", content: {secret_ref: "file:/root/x"}}]` + "\n"
@@ -51,43 +41,35 @@ func TestAnAdoptedHostSharesOnlyWhatItHasSent(t *testing.T) {
 		"another file": {
 			files{"users": user, "web": "requires: [users]\n" + site, "web/files/site": "1"},
 			files{"users-b": user, "web-b": "requires: [users-b]\n" + site, "web-b/files/site": "2"}, "users, web-b"},
-		"a further file": {
-			files{"web": site, "web/files/site": "1", "web/files/more": "2"},
-			files{"web-b": site, "web-b/files/site": "1"}, "web-b"},
 		"other requires": {
 			files{"users": "resources: []", "web": "requires: [users]\n" + user},
 			files{"users-b": user, "web-b": "requires: [users-b]\n" + user}, "users-b, web-b"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			dir := t.TempDir()
-			put(t, dir+"/hosts/b.yaml", record)
-			r := Request{Host: "b", Files: map[string][]byte{"hosts/b.yaml": []byte(record)}}
-			r.Shareable = map[string][]string{}
-			for name, text := range c.existing {
-				put(t, dir+"/"+pathOf(name), headed(name, "2", text))
-				r.TakenRoles = append(r.TakenRoles, name)
-				r.Shareable[name] = []string{"a"}
+			f := newFixture(t)
+			write := func(host, version string, written files) (roles []string) {
+				for _, name := range slices.Sorted(maps.Keys(written)) {
+					f.put(pathOf(name), headed(name, version, written[name]))
+					if !strings.Contains(name, "/") && name != "users-off" {
+						roles = append(roles, name)
+					}
+				}
+				f.put("hosts/"+host+".yaml", "name: "+host+"\nroles: ["+strings.Join(roles, ", ")+"]\n")
+				return roles
 			}
-			delete(r.Shareable, "users-off")
-			reply := &Reply{Written: map[string][]byte{}, RoleOrder: slices.Sorted(maps.Keys(c.sent))}
-			for name, text := range c.sent {
-				reply.Written[pathOf(name)] = []byte(headed(name, "1", text))
-			}
+			write("a", "2", c.existing)
+			added := write("b", "1", c.sent)
 
-			shared, err := StoreAdopted(dir, r, reply, store, nil)
-			if err != nil {
-				t.Fatal(err)
-			}
+			offer, err := f.host("b", added...).Equal()
+			f.must(err)
+			f.must(offer.Write())
 
-			got, _ := os.ReadFile(dir + "/hosts/b.yaml")
-			if !strings.Contains(string(got), "roles: ["+c.want+"]") {
-				t.Errorf("the record is %s", got)
-			}
+			f.contains("hosts/b.yaml", "roles: ["+c.want+"]")
 			for name := range c.sent {
 				role, _, _ := strings.Cut(name, "/")
-				_, missing := os.Stat(dir + "/" + pathOf(name))
-				if (missing != nil) != (shared[role] != "") {
-					t.Errorf("%v are shared, but %s: %v", shared, name, missing)
+				_, missing := os.Stat(f.dir + "/" + pathOf(name))
+				if isKept := slices.Contains(strings.Split(c.want, ", "), role); isKept != (missing == nil) {
+					t.Errorf("%v are shared, but %s: %v", offer.Merges, name, missing)
 				}
 			}
 		})

@@ -1,4 +1,4 @@
-package ansiblerun
+package sharing
 
 import (
 	"os"
@@ -10,7 +10,7 @@ import (
 	"gyrum.ai/engine/catalog"
 )
 
-func TestHostsShareARoleOnlyIfEachGetsItsOwnContent(t *testing.T) {
+func TestConvertedHostsShareARoleOnlyIfEachGetsItsOwnContent(t *testing.T) {
 	long := strings.Repeat("# a line that makes this a source file\n", 100)
 	for _, c := range []struct {
 		contents []string
@@ -20,11 +20,12 @@ func TestHostsShareARoleOnlyIfEachGetsItsOwnContent(t *testing.T) {
 		{[]string{"port 80\nname a\n", "port 81\nname a\n", "port 82\nname 10.0.0.1\n", "port 80\nname a\n"}, true},
 		{[]string{long + "port 80\n", long + "port 81\n", long + "port 82\n"}, true},
 		{[]string{"port 80\n", "port 80\ntls on\n"}, false},
-		{[]string{"port 80\n", "port http\n"}, false},
+		{[]string{"port 80\n", "port http\n"}, true},
 		{[]string{long + "{{ a }} 80\n", long + "{{ a }} 81\n"}, false},
 		{[]string{"${host:name} 80\n", "${host:name} 81\n"}, false},
 	} {
-		dir := t.TempDir()
+		f := newFixture(t)
+		dir := f.dir
 		root, err := os.OpenRoot(dir)
 		if err != nil {
 			t.Fatal(err)
@@ -36,17 +37,16 @@ func TestHostsShareARoleOnlyIfEachGetsItsOwnContent(t *testing.T) {
 			x := discover.NewResource("file", "path", "/etc/web.conf")
 			r.SetPublicContent(&x, []byte(c.contents[i]))
 			r.Resources = append(r.Resources, x)
-			m := &Result{Roles: []*discover.Role{r}, usualNames: []string{"web"}}
-			if m.Share(dir, host); (m.Shared != nil) != (c.shared && i > 0) {
-				t.Fatalf("%.40q, host %s: shared %v", c.contents, host, m.Shared != nil)
-			}
-			if _, _, err = m.WriteShared(root, host); err == nil && m.Shared == nil {
-				if err = discover.Write(root, r); err == nil {
-					err = role.AddRoles(root, host, []string{r.Name})
-				}
-			}
-			if err != nil {
-				t.Fatal(err)
+			f.must(discover.Write(root, r))
+			f.must(role.AddRoles(root, host, []string{r.Name}))
+
+			converted := f.host(host, r.Name)
+			converted.IsConverted = true
+			offer, err := converted.Similar()
+			f.must(err)
+			f.must(offer.Write())
+			if isShared := len(offer.Merges) > 0; isShared != (c.shared && i > 0) {
+				t.Fatalf("%.40q, host %s: shared %v, %v", c.contents, host, isShared, offer.Apart)
 			}
 		}
 		opened, err := catalog.Open(dir)
