@@ -40,15 +40,25 @@ func (result *Result) noteShared(merge sharing.Merge) {
 	result.MachineSpecific = slices.DeleteFunc(result.MachineSpecific, isVariable)
 }
 
+// printShared prints one line for all roles that the same other hosts have.
+func printShared(w io.Writer, shared map[string][]string) {
+	rolesOf := map[string][]string{}
+	for _, role := range slices.Sorted(maps.Keys(shared)) {
+		hosts := text.SomeNames(shared[role])
+		rolesOf[hosts] = append(rolesOf[hosts], role)
+	}
+
+	for _, hosts := range slices.Sorted(maps.Keys(rolesOf)) {
+		fmt.Fprintf(w, "shares with %s, so that an edit now reaches this host too: %s\n", hosts, strings.Join(rolesOf[hosts], ", "))
+	}
+}
+
 // Print writes the report. command is how the user adopts more, such as "gyrum ssh adopt web-1".
 func (result *Result) Print(w io.Writer, command string) {
 	for _, name := range result.Written {
 		fmt.Fprintln(w, "wrote", name)
 	}
-	for _, role := range slices.Sorted(maps.Keys(result.Shared)) {
-		fmt.Fprintf(w, "shares the role %s with %s, so an edit of it now reaches this host too\n",
-			role, strings.Join(result.Shared[role], ", "))
-	}
+	printShared(w, result.Shared)
 	for _, name := range result.Secrets {
 		fmt.Fprintln(w, "stored the secret", name)
 	}

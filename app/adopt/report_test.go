@@ -15,7 +15,7 @@ func TestASharedRoleIsNotReportedAsWritten(t *testing.T) {
 
 	var got strings.Builder
 	result.Print(&got, "gyrum ssh adopt b")
-	const want = "shares the role users with a, so an edit of it now reaches this host too\n" +
+	const want = "shares with a, so that an edit now reaches this host too: users\n" +
 		"checked: this machine is in sync with the new roles\n"
 	if got.String() != want {
 		t.Errorf("got\n%s", &got)

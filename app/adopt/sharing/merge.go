@@ -42,7 +42,7 @@ func (d *draft) merge(ownName, sharedName string, onlyEqual bool) (Merge, error)
 		return merge, err
 	}
 	if u.perHostFiles*3 > u.allFiles {
-		return merge, fmt.Errorf("%d of %d files differ in more than a few words", u.perHostFiles, u.allFiles)
+		return merge, fmt.Errorf("more than a few words differ in %d of %d files", u.perHostFiles, u.allFiles)
 	}
 	if onlyEqual && (len(next) > 0 || bytes.Contains(own.raw, []byte("secret_ref"))) {
 		return merge, errUnequal

@@ -101,7 +101,7 @@ func TestRolesThatStayApart(t *testing.T) {
 	}{
 		"another id": {resources: server + "  - {type: package, name: jq}\n", reason: "only web-2 has package:jq"},
 		"two of three files": {files: map[string]string{"site.conf": "other\n", "rules": "a\nb\n"},
-			reason: "2 of 3 files differ"},
+			reason: "differ in 2 of 3 files"},
 		"a person's template": {reason: "somebody has given web", edit: map[string]string{
 			"host-roles/web.yaml": "role: web\nversion: 1\nvalues: {}\nresources:\n" +
 				strings.Replace(server, "source: rules", "template: rules", 1)}},

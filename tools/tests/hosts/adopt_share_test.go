@@ -49,7 +49,7 @@ func TestSimilarServersShareRoles(t *testing.T) {
 	}
 
 	second := m.operator(0, "cd ~/new; gyrum ssh adopt root@t", "wrote host-roles/shop-t.yaml",
-		"shares the role users with u", "shares the role sudo with u", "in sync with the new roles",
+		"shares with u", "sudo, ", "users\n", "in sync with the new roles",
 		"t can share the role shop with u", "+listen {{.values.listen}}", "gyrum ssh adopt t --auto-confirm")
 	if strings.Contains(second, "sudo-t") {
 		t.Errorf("the report names a role that was not written:\n%s", second)
@@ -64,12 +64,12 @@ func TestSimilarServersShareRoles(t *testing.T) {
 
 	// Without an answer, the roles have stayed apart.
 	m.prints("cd /home/op/new; tail -1 host-roles/shop/files/shop.conf", "listen "+other.Address())
-	m.operator(0, "cd ~/new; gyrum ssh adopt t --auto-confirm", "shares the role shop with u")
+	m.operator(0, "cd ~/new; gyrum ssh adopt t --auto-confirm", "reaches this host too: shop\n")
 	m.prints("cd /home/op/new; ls host-roles | grep -c shop; /opt/gyrum/gyrum lint", "2")
 
 	// Each host keeps an edit of its own file, also before its next check.
 	for name, server := range servers {
-		server.Shell("echo edited on " + name + " >>/etc/shop.rules")
+		server.Shell("echo edited on " + name + " >>/etc/shop.rules; systemctl restart shop")
 		m.operator(0, "cd ~/new; gyrum ssh adopt "+name+" --drift --auto-confirm file:/etc/shop.rules", "kept 1 manual edit")
 	}
 
