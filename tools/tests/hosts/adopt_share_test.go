@@ -64,7 +64,7 @@ func TestSimilarServersShareRoles(t *testing.T) {
 
 	// Without an answer, the roles have stayed apart.
 	m.prints("cd /home/op/new; tail -1 host-roles/shop/files/shop.conf", "listen "+other.Address())
-	m.operator(0, "cd ~/new; gyrum ssh adopt t --auto-confirm", "reaches this host too: shop\n")
+	m.operator(0, "cd ~/new; gyrum ssh adopt t --auto-confirm", "reaches this host too: openssh, shop\n")
 	m.prints("cd /home/op/new; ls host-roles | grep -c shop; /opt/gyrum/gyrum lint", "2")
 
 	// Each host keeps an edit of its own file, also before its next check.
