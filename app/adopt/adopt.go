@@ -61,6 +61,8 @@ type Result struct {
 	Drift []string `json:"drift"`
 	// Problems are those that the check of the new roles has found.
 	Problems []string `json:"problems,omitempty"`
+	// Rejections has what the validators of the new roles have against the machine's files.
+	Rejections []string `json:"rejections,omitempty"`
 	// Pending are those that describe the machine correctly, but are in sync only after an apply.
 	Pending []string `json:"pending"`
 	// Encrypted are the files that --plain can make plain, once a person has read them.
@@ -117,8 +119,10 @@ func (t *Target) Adopt(ctx context.Context, things []string, role string, own ..
 		if err != nil {
 			return nil, err
 		}
-		roles = survey.InApplyOrder()
-		roles = slices.DeleteFunc(roles, func(r *discover.Role) bool { return role != "" && r.Name != role })
+		roles, err = survey.Choose(role, func(name string) bool { return t.keeps(root, name) })
+		if err != nil {
+			return nil, err
+		}
 	}
 	if len(things) > 0 || role != "" {
 		for _, r := range roles {
@@ -154,6 +158,15 @@ func (t *Target) Adopt(ctx context.Context, things []string, role string, own ..
 		}
 	}
 	return result, t.record(ctx, result, known.Resources, len(things) == 0)
+}
+
+// keeps reports whether the catalog has the role under whose name a proposed one would be written.
+func (t *Target) keeps(root *os.Root, name string) bool {
+	r := &discover.Role{Name: name}
+	if t.Controller != nil {
+		t.Controller.RenameTaken([]*discover.Role{r}, false)
+	}
+	return role.CheckNew(root, r.Name) != nil
 }
 
 // lackingOnce returns the ids of the files that are copies of certbot's, and whose content an apply sets.
@@ -313,6 +326,11 @@ func (t *Target) prove(ctx context.Context, root *os.Root, result *Result, roles
 		}
 	}
 	acceptUnits(ctx, e, result, report, selection)
+
+	result.Rejections, err = failingValidators(ctx, e, selection)
+	if err != nil {
+		result.Notes = append(result.Notes, "the validators of the new roles were not run: "+err.Error())
+	}
 
 	notes, err := discover.ExcuseSkipped(root, roles, report)
 	result.Notes = append(result.Notes, notes...)

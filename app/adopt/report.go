@@ -81,6 +81,9 @@ func (result *Result) Print(w io.Writer, command string) {
 	for _, line := range result.Problems {
 		fmt.Fprintln(w, "problem:", text.Clean(line))
 	}
+	for _, line := range result.Rejections {
+		fmt.Fprintln(w, "invalid:", text.Clean(strings.Join(strings.Fields(line), " ")))
+	}
 	PrintDiffering(w, result.Differing, command)
 
 	hasNewRoles := len(result.Written)+len(result.Shared) > 0
@@ -91,7 +94,7 @@ func (result *Result) Print(w io.Writer, command string) {
 		fmt.Fprintln(w, "nothing was written: the manifests of this host declare everything that adopt would add")
 	case len(result.Drift) == 0 && len(result.Differing) > 0:
 		fmt.Fprintln(w, "checked: the new resources match this machine, but it is not in sync, because of the differences above")
-	case len(result.Drift) == 0 && len(result.Problems) > 0:
+	case len(result.Drift) == 0 && len(result.Problems)+len(result.Rejections) > 0:
 		fmt.Fprintln(w, "checked: the new roles match this machine, but it has the problems above")
 	case len(result.Drift) == 0 && len(result.Pending) > 0:
 		fmt.Fprintln(w, "checked: otherwise, this machine is in sync with the new roles")

@@ -22,6 +22,18 @@ func TestASharedRoleIsNotReportedAsWritten(t *testing.T) {
 	}
 }
 
+func TestAFailingValidatorIsNotReportedAsInSync(t *testing.T) {
+	result := Result{Written: []string{"host-roles/nginx.yaml"}, Rejections: []string{"unknown directive\ntest failed"}}
+
+	var got strings.Builder
+	result.Print(&got, "gyrum adopt")
+	for _, want := range []string{"invalid: unknown directive test failed\n", "the problems above", "correct what"} {
+		if !strings.Contains(got.String(), want) {
+			t.Errorf("no %q in\n%s", want, &got)
+		}
+	}
+}
+
 func TestLinesThatDifferInAPathBecomeOne(t *testing.T) {
 	skipped := func(path, detail string) discover.Omission {
 		return discover.Omission{What: path, Reason: discover.Skipped, Detail: detail, Adopt: []string{"file:" + path}}

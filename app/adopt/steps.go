@@ -77,6 +77,10 @@ func (result *Result) steps() (steps []string) {
 	if len(result.Problems) > 0 {
 		steps = append(steps, `end or accept what the lines that begin with "problem:" name; a check prints their ids`)
 	}
+	if len(result.Rejections) > 0 {
+		steps = append(steps, `correct what the lines that begin with "invalid:" name, in the roles, and apply; `+
+			"until then, a rebuild fails, and a restart of the service may fail too")
+	}
 	if len(result.Notes)+len(result.MachineSpecific) > 0 {
 		steps = append(steps, `read the lines that begin with "note:"`)
 	}

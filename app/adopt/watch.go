@@ -80,6 +80,7 @@ func (t *Target) adoptUnprovided(ctx context.Context, result *Result, all []rehe
 		result.MachineSpecific = appendNew(result.MachineSpecific, more.MachineSpecific...)
 		result.Drift = appendNew(result.Drift, more.Drift...)
 		result.Problems = appendNew(result.Problems, more.Problems...)
+		result.Rejections = appendNew(result.Rejections, more.Rejections...)
 		result.Pending = appendNew(result.Pending, more.Pending...)
 		result.Notes = append(result.Notes, "adopted because a service reads it: "+strings.Join(ids, ", "))
 	}

@@ -24,6 +24,7 @@ func (t *Target) WithoutBackup(ctx context.Context, accepted map[string]string, 
 	if err != nil {
 		return nil, err
 	}
+	known.IsFinal = true
 	machine, err := t.readMachine(ctx, root)
 	if err != nil {
 		return nil, err

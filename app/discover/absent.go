@@ -97,7 +97,7 @@ func (p *proposal) recommendations(r *Role) {
 		}
 	}
 	for i, x := range r.Resources {
-		if x.Type != "package" || m.packages[x.Name()] == nil {
+		if x.Type != "package" || m.packages[x.Name()] == nil || p.isSubtracted(x) {
 			continue
 		}
 		of := m.packages[x.Name()]

@@ -112,6 +112,9 @@ type Declared struct {
 	Secrets map[drift.SecretRef][]byte
 	// Plain makes Take write the doubtful values of the named files as they are. Only passwords get placeholders.
 	Plain bool
+	// IsFinal is set if nothing will be adopted. A survey then does not follow what is declared, so
+	// that the files which only the catalog's resources name do not count as provided.
+	IsFinal bool
 }
 
 // Machine is what was found out about a host.

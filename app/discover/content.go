@@ -205,8 +205,11 @@ func (p *proposal) folders(r *Role) {
 		}
 	}
 	seen := map[string]bool{}
+	isGiven := func(dir string) bool {
+		return !isLocal(dir) && p.m.brought(dir) || p.skipsPath(dir) || p.isBroughtByCatalog(dir)
+	}
 	for _, dir := range dirs {
-		for ; !seen[dir] && (isLocal(dir) || !p.m.brought(dir)) && !slices.Contains(p.known.Paths, dir); dir = filepath.Dir(dir) {
+		for ; !seen[dir] && !isGiven(dir); dir = filepath.Dir(dir) {
 			seen[dir] = true
 			other := p.owner(dir)
 			if repo := p.tracked(dir); repo != nil {

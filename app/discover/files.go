@@ -37,6 +37,8 @@ type file struct {
 	tooLarge bool
 	// content is set for a file of a web root or an application, which is no configuration, and unread if no service loads it.
 	content, unread bool
+	// denies is set if it stands for the settings of a unit that only take access away.
+	denies bool
 	// plain is set if the user has asked for the file as plain text, and whole if the user has named it.
 	plain, whole bool
 	// isDeclared is set if the catalog has the file as a secret.

@@ -38,7 +38,7 @@ var (
 func (p *proposal) files(files []*file) {
 	for _, f := range files {
 		switch {
-		case slices.Contains(p.known.Paths, f.path), len(p.composed) > 0 && p.declares(f.path):
+		case p.skipsPath(f.path), len(p.composed) > 0 && p.owner(f.path) != nil:
 		case unattached().MatchString(f.path) || p.roleOf(f).Name == roleSystem:
 			p.loose[f.path] = f
 		default:
@@ -85,7 +85,12 @@ func (p *proposal) follow(r *Role, from *file) {
 	if from.content || from.use != notOfProject || slices.Contains(from.raw, 0) {
 		return
 	}
-	for line := range strings.Lines(string(from.raw)) {
+
+	text, denied := splitDenials(from.path, string(from.raw))
+	for _, found := range namedPath().FindAllStringSubmatch(denied, -1) { // the unit does not start without them
+		p.followPath(r, &file{path: from.path, unread: true, denies: true}, filepath.Clean(found[2]), "")
+	}
+	for line := range strings.Lines(text) {
 		if line = strings.TrimSpace(line); line == "" || line[0] == ';' || line[0] == '#' && !strings.HasPrefix(line, "#!") {
 			continue
 		}
@@ -110,7 +115,7 @@ func (p *proposal) followPath(r *Role, from *file, path, directive string) {
 	// A service does not read what only its cron job or its logrotate file names.
 	unread := from.unread || notRead().MatchString(from.path) && !strings.HasPrefix(from.path, "/etc/systemd/")
 	p.followLeftovers(r, path, unread)
-	if f := p.loose[path]; f != nil {
+	if f := p.loose[path]; f != nil && !from.denies {
 		delete(p.loose, path)
 		f.unread = unread
 		r.addFile(p.m, f)
@@ -122,12 +127,16 @@ func (p *proposal) followPath(r *Role, from *file, path, directive string) {
 		return
 	}
 	if dir := p.m.checkoutOf(path); dir != "" {
+		if from.denies { // the checkout belongs to another role
+			r.directories = append(r.directories, dir)
+			return
+		}
 		repo := p.checkout(r, dir)
 		if r.after = append(r.after, repo.role); repo.State == nil || p.tracked(path) != nil {
 			return
 		}
 	}
-	if p.owner(path) != nil {
+	if p.owner(path) != nil || from.denies {
 		r.named = append(r.named, path)
 	}
 	writer := p.m.ownerOf(path)
@@ -140,7 +149,7 @@ func (p *proposal) followPath(r *Role, from *file, path, directive string) {
 		if info, err := p.m.stat(path); err == nil && info.IsDir() && !generated(path+"/x") {
 			r.directories = append(r.directories, path)
 			for _, name := range slices.Sorted(maps.Keys(p.loose)) {
-				if subpath.Within(name, path) && !p.m.brought(path) {
+				if subpath.Within(name, path) && !p.m.brought(path) && !from.denies {
 					p.followPath(r, from, name, "")
 				}
 			}
@@ -201,7 +210,7 @@ func (m *Machine) resolved(path string) string { return m.host.resolved(path) }
 
 // adoptable returns the file at a path if somebody put it there, it is not data, and nothing declares it.
 func (p *proposal) adoptable(path string, web bool) *file {
-	if len(p.m.ownersOf(path)) > 0 || IsGenerated(path) || p.declares(path) || p.tracked(path) != nil || p.m.isWrittenByContainer(path) {
+	if len(p.m.ownersOf(path)) > 0 || IsGenerated(path) || p.isPlaced(path) || p.tracked(path) != nil || p.m.isWrittenByContainer(path) {
 		return nil
 	}
 	f := p.m.look(path)

@@ -97,6 +97,9 @@ func (p *proposal) addCheckout(r *Role, dir string) error {
 	switch why := cmp.Or(s.Unsupported, s.Unusable); {
 	case p.has(x.ID()):
 		repo.State = s
+		if !p.skips(x.ID()) { // it may be the input of a unit
+			r.Resources = append(r.Resources, x)
+		}
 		return nil
 	case why != "":
 		return errors.New(why)

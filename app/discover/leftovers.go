@@ -186,7 +186,7 @@ func (p *proposal) followLeftovers(r *Role, path string, unread bool) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(p.leftovers)) {
 		isNamed := name == path || subpath.Within(name, path) && !unread
-		if isNamed && !p.declares(name) {
+		if isNamed && !p.isPlaced(name) {
 			p.leftovers[name].unread = unread
 			r.addFile(p.m, p.leftovers[name])
 		}

@@ -21,7 +21,7 @@ func (p *proposal) lingering() {
 	for _, e := range entries {
 		f := p.m.look(lingerDir + "/" + e.Name())
 		_, exists := p.m.userCalled(e.Name())
-		if f == nil || !exists || p.declares(f.path) {
+		if f == nil || !exists || p.isPlaced(f.path) {
 			continue
 		}
 		r := p.role(e.Name()+"-services", "The services that "+e.Name()+" runs without a login.")
@@ -69,7 +69,7 @@ func (p *proposal) addUserUnits(r *Role, u user) []Resource {
 	before := len(r.added)
 	_ = filepath.WalkDir(p.m.host.path(u.home+"/.config/systemd/user"), func(name string, _ fs.DirEntry, _ error) error { // look skips what cannot be read
 		f := p.m.look(p.m.host.name(name))
-		if f == nil || f.tooLarge || p.declares(f.path) {
+		if f == nil || f.tooLarge || p.isPlaced(f.path) {
 			return nil
 		}
 		r.addFile(p.m, f)

@@ -21,7 +21,8 @@ func (m *Machine) unitText(u *unit) string {
 // mentions returns the files that a unit names, such as its program.
 func (m *Machine) mentions(u *unit) []string {
 	var paths []string
-	for _, found := range inUnit().FindAllStringSubmatch(m.unitText(u), -1) {
+	text, _ := splitDenials(u.file, m.unitText(u))
+	for _, found := range inUnit().FindAllStringSubmatch(text, -1) {
 		paths = append(paths, found[1])
 	}
 	return paths

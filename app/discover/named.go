@@ -12,7 +12,7 @@ import (
 // followInstalled accounts for a file in /etc that adopted configuration names, although nobody has edited it. If a package's script
 // wrote it from an answer to debconf, as it does /etc/mailname, an unattended installation lacks it or has another content.
 func (p *proposal) followInstalled(r *Role, path string) {
-	if len(p.m.ownersOf(path)) > 0 || p.m.shipped[path] != "" || IsGenerated(path) || p.declares(path) || p.claimed[path] || p.m.sourceOf(path) != "" {
+	if len(p.m.ownersOf(path)) > 0 || p.m.shipped[path] != "" || IsGenerated(path) || p.isPlaced(path) || p.claimed[path] || p.m.sourceOf(path) != "" {
 		return
 	}
 	f := p.m.look(path)

@@ -27,7 +27,7 @@ func (p *proposal) keepOwner(r *Role, dir string) {
 // have declared content. The engine enters no such directory, because that user can replace it.
 func (p *proposal) followParentOwners(r *Role) {
 	for i, x := range r.Resources {
-		if x.Type != "directory" || x.Value("owner") != nil {
+		if x.Type != "directory" || x.Value("owner") != nil || p.isSubtracted(x) {
 			continue
 		}
 		owner := p.m.ownerAbove(x.path())

@@ -135,14 +135,14 @@ func (p *proposal) addProjectPath(r *Role, path string, kind use) {
 	}
 	info, err := p.m.stat(path)
 	isProvided := len(p.m.ownersOf(path)) > 0 || standard().MatchString(path) || p.m.isHome(path) || volatile().MatchString(path)
-	if err != nil || isProvided || p.isCheckedOut(r, path) || p.declares(path) {
+	if err != nil || isProvided || p.isCheckedOut(r, path) || p.isPlaced(path) {
 		return
 	}
 	first := len(r.Resources)
 	switch {
 	case info.IsDir():
 		r.Resources = append(r.Resources, p.m.folder(path, info))
-	case kind == mountedData && info.Mode().IsRegular():
+	case kind == mountedData && info.Mode().IsRegular() && !p.declares(path):
 		r.Resources = append(r.Resources, emptyFile(path, info))
 		r.Omitted = append(r.Omitted, Omission{What: path, Reason: Data, Bytes: info.Size(), Detail: "mounted in a container; another host gets an empty file"})
 	case kind != mountedData:

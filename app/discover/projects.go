@@ -35,10 +35,14 @@ type project struct {
 // projects makes a role for each Compose project, and lists the other containers.
 func (p *proposal) projects() {
 	for _, found := range p.m.facts.Docker.Projects() {
-		if p.has("compose:" + found.WorkingDir) {
+		if p.skips("compose:" + found.WorkingDir) {
 			continue
 		}
 		r := p.roleOfProject(found)
+		if p.has("compose:" + found.WorkingDir) {
+			_, _ = p.addProject(r, found) // a check reports what is wrong with a declared project
+			continue
+		}
 		what := "the Compose project " + found.Project
 		if file := p.declaredComposeFile(found); file != "" {
 			why := "the catalog declares " + file + " already, so a unit or a command may manage its containers, and the project must not have two managers"
@@ -285,7 +289,7 @@ func (p *proposal) linkProjects() {
 			switch at := slices.IndexFunc(p.composed, creates); {
 			case s.IsExternal && at >= 0:
 				r.after = append(r.after, p.composed[at].role)
-			case s.IsExternal:
+			case s.IsExternal && !p.has("compose:"+proj.WorkingDir):
 				r.omit("the Docker "+s.Kind+" "+s.Name, Unsupported, "Compose does not create it; on another host, run docker "+s.Kind+" create first")
 			}
 		}

@@ -36,6 +36,10 @@ const (
 type proposal struct {
 	m     *Machine
 	known Declared
+	// again has the declared resources that a survey takes again, by id and by path.
+	again map[string]*drift.Resource
+	// trees are the paths that declared archives and commands bring.
+	trees []string
 	roles map[string]*Role
 	// units maps the role of each unit to its units.
 	units map[string][]*unit
@@ -121,6 +125,9 @@ func sentence(text string) string {
 func (m *Machine) Survey(known Declared) *Survey {
 	p := m.newProposal(known)
 	p.isSurvey = true
+	if !known.IsFinal {
+		p.reconsider()
+	}
 	files := append(m.changedFiles(), p.usedLeftovers()...)
 	m.promote(files)
 	p.localUnits()
@@ -239,22 +246,23 @@ func (p *proposal) packages(files []*file) {
 	var unavailable []string
 	for _, pkg := range p.m.wanted(func(q *pkg) bool { return touched[q.Name] }) {
 		x := NewResource("package", "name", pkg.Name)
-		if p.has(x.ID()) {
+		if p.skips(x.ID()) {
 			continue
 		}
+		isUnavailable := pkg.local && !p.has(x.ID())
 
 		r := p.extended(pkg)
 		if touched[pkg.Name] || p.roles[RoleName(p.m.titleOf(pkg))] != nil {
 			r = p.ofPackage(pkg)
 		}
-		if pkg.local && (r == nil || p.m.isSuperseded(pkg)) {
+		if isUnavailable && (r == nil || p.m.isSuperseded(pkg)) {
 			unavailable = append(unavailable, pkg.Name)
 			continue
 		}
 		if r == nil {
 			r = p.role(roleTools, "Programs for the people who work on this host.")
 		}
-		if pkg.local {
+		if isUnavailable {
 			r.omit("the .deb file of "+pkg.Name, Unsupported, "no apt source offers the package, so another host cannot install it as declared")
 		}
 		r.Resources = append(r.Resources, x)
@@ -309,6 +317,7 @@ func (p *proposal) finished() []*Role {
 		r := p.roles[name]
 		r.leaveOutInvalid()
 		p.addServiceSteps(r)
+		p.forgetDeclaredFiles(r)
 	}
 	p.addContents()
 	p.addReadingUnits()
@@ -330,7 +339,7 @@ func (p *proposal) finished() []*Role {
 		r.markUnread()
 		r.sort()
 	}
-	return all
+	return p.subtract(all)
 }
 
 // leaveOutInvalid removes the resources that the machine has and no manifest can declare, such as a file whose name is not UTF-8.

@@ -133,7 +133,8 @@ func (m *Machine) namesIn(path string) []string {
 		return nil
 	}
 	var paths []string
-	for _, found := range namedPath().FindAllStringSubmatch(commentLine().ReplaceAllString(string(f.raw), ""), -1) {
+	text, _ := splitDenials(path, string(f.raw))
+	for _, found := range namedPath().FindAllStringSubmatch(commentLine().ReplaceAllString(text, ""), -1) {
 		name := filepath.Clean(found[2])
 		paths = append(paths, name, m.resolved(name))
 	}

@@ -113,7 +113,7 @@ func (p *proposal) declareUnits(r *Role) {
 		if !p.has(x.ID()) {
 			r.noteFailure(u)
 		}
-		if onlyHelps || !ok && !isActivated || p.has(x.ID()) {
+		if onlyHelps || !ok && !isActivated || p.skips(x.ID()) {
 			continue
 		}
 		r.runsAs = append(r.runsAs, p.m.unitField(u, "User"), p.m.unitField(u, "Group"))

@@ -150,7 +150,7 @@ func (p *proposal) readTexts(names map[string]bool) []*adoptedFile {
 	vocabulary := p.m.vocabulary(names)
 	reads := p.composeReads()
 	add := func(r *Role, x *Resource) {
-		if x.from == nil {
+		if x.from == nil || p.isSubtracted(*x) {
 			return
 		}
 		f := &adoptedFile{file: x.from, role: r, resource: x}

@@ -51,10 +51,10 @@ func (p *proposal) addInputs(r *Role, x *Resource, u *unit) {
 			if slices.Contains(u.environment, input.path()) && slices.Contains(shared, filepath.Dir(input.path())) {
 				continue // it is an input without being listed
 			}
-			field, name := u.fieldFor(input.path()), input.ID()
+			field, name := u.fieldFor(input.path()), p.inputID(input)
 			patterns := reading.patternsFor(input, isOwn(other))
 			at := slices.IndexFunc(patterns, isExact)
-			if at >= 0 && field == u.inputField() {
+			if at >= 0 && field == u.inputField() && name == input.ID() {
 				name = patterns[at]
 			}
 			inputs[field] = append(inputs[field], name)
