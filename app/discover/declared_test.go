@@ -13,6 +13,7 @@ import (
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/system/docker/dockertest"
 	"gyrum.ai/internal/util/built"
 	"gyrum.ai/internal/util/seed"
 )
@@ -225,6 +226,20 @@ func TestCompletingABegunCatalogEqualsOneWholeAdopt(t *testing.T) {
 		c.load()
 		c.complete(whole.resources(), fmt.Sprint("declaring ", ids))
 	}
+}
+
+func TestADeclaredProjectStillBringsDockersLogins(t *testing.T) {
+	m := readMachine(t, dockerHost(t, map[string]string{
+		"/opt/shop/compose.yaml": webOnly,
+		registryLogins:           `{"auths": {"registry.example.org": {"auth": "YW5uOmszSmQ4c1Ft"}}}`,
+	}, dockertest.Service("shop", "web")))
+	whole := newGrowingCatalog(t, m)
+	must(whole.adopt(""))
+	expectParts(t, fmt.Sprint(whole.resources()), "compose:/opt/shop", "file:"+registryLogins)
+
+	c := newGrowingCatalog(t, m)
+	must(c.adopt("shop"))
+	c.complete(whole.resources(), "the role shop")
 }
 
 func TestARoleIsRefusedBeforeThoseWhoseFilesItNames(t *testing.T) {
