@@ -23,6 +23,12 @@ func serviceOf(h livestate.Host, process string) string {
 	return parts[i]
 }
 
+// programOf returns the executable of a process, or "" if it is unknown.
+func programOf(h livestate.Host, process string) string {
+	link, _ := h.Tree().StatUnchecked(process + "/exe") // it may have ended
+	return link.Target
+}
+
 // hasID reports whether a process has an id in one of some lines of its status, such as Uid.
 func hasID(h livestate.Host, process string, id uint32, keys ...string) bool {
 	status, _ := h.ReadSettings(process + "/status") // it may have ended

@@ -4,8 +4,10 @@ package needs
 
 import (
 	"maps"
+	"os"
 	"path"
 	"slices"
+	"strconv"
 	"strings"
 
 	"gyrum.ai/internal/drift"
@@ -29,8 +31,10 @@ type Service struct {
 func Services(h livestate.Host) []Service {
 	processes := map[string][]string{}
 	all, _ := h.Glob("/proc/[0-9]*")
+	own := programOf(h, "/proc/"+strconv.Itoa(os.Getpid()))
 	for _, process := range all {
-		if name := serviceOf(h, process); name != "" {
+		// gyrum may run inside a service, such as sshd or cron, and has open what it examines.
+		if name := serviceOf(h, process); name != "" && (own == "" || programOf(h, process) != own) {
 			processes[name] = append(processes[name], process)
 		}
 	}
