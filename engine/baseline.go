@@ -160,8 +160,14 @@ func (k *baselineKeeper) endApply(ctx context.Context) error {
 }
 
 // forgetDropped removes the records of the resources that the catalog has dropped. That of a path
-// or a line stays for as long as the path does, because it may have a kept edit.
+// or a line stays for as long as the path does, because it may have a kept edit. That of an
+// adopted resource stays too, because no run has its declaration.
 func (e *Engine) forgetDropped(b *baseline.Baseline) {
+	adopted, err := baseline.ReadAdopted(e.machine.Reading().FS, e.StateDir())
+	if err != nil { // updateAdopted replaces a damaged file
+		adopted = &baseline.Adopted{}
+	}
+
 	for id, record := range b.Records {
 		if e.declares(id) {
 			continue
@@ -175,7 +181,7 @@ func (e *Engine) forgetDropped(b *baseline.Baseline) {
 		exists, _, _ := files.Own(e.machine.Reading().FS).Exists(path) // without a record, the path stays
 		record.Dropped = true
 		b.Records[id] = record
-		if !exists {
+		if _, isAdopted := adopted.Things[id]; !exists && !isAdopted {
 			delete(b.Records, id)
 		}
 	}
@@ -239,8 +245,8 @@ func (k *baselineKeeper) updateAdopted() error {
 
 // RecordAdopted checks the host, and records the resources that are in sync as an apply does, so that later plans recognize their manual
 // edits. adopted has the ids of the resources that gyrum adopt has just declared. Checks report if the catalog drops one of them, and a
-// cleanup never removes it. What an apply has put there remains gyrum's, so that a cleanup of the catalog that owns it can
-// remove it. RecordAdopted changes nothing but the state directory.
+// cleanup removes it only if the user names it. What an apply has put there remains gyrum's, so that a cleanup of the
+// catalog that owns it can remove it. RecordAdopted changes nothing but the state directory.
 func (e *Engine) RecordAdopted(ctx context.Context, adopted []string) error {
 	if err := e.AcceptInputs(ctx, nil); err != nil { // it creates the state directory and the key for digests
 		return err

@@ -59,10 +59,14 @@ type Request struct {
 
 	// Origin is for the journal. An undo adds the run that it reverts.
 	Origin journal.Origin
+	// Claim, unless empty, is the result of the function Claim for whoever asks for the change.
+	Claim string
 
 	// Patch is only for a patch, and DryRun for a patch or a cleanup.
 	Patch  patch.Options
 	DryRun bool
+	// Adopted has the ids of the adopted resources that a cleanup treats as if gyrum had created them.
+	Adopted []string
 	// Run is the run to undo, or the one to confirm. Reject makes Confirm undo it.
 	Run    string
 	Reject bool
@@ -113,6 +117,8 @@ type Outcome struct {
 	Login *LoginReport
 	// Undone is set if the run to confirm or reject had been undone already.
 	Undone bool
+	// Unmatched has those of Request.Adopted that are no dropped adopted resource, each with the reason.
+	Unmatched map[string]string
 	// Lost lists what an undo cannot restore.
 	Lost []string
 	// LeftDown is a sentence about the services that an undo leaves down, and Unrestored one about
@@ -165,6 +171,7 @@ type Runner struct {
 func (r Runner) Do(ctx context.Context, q Request) (*Outcome, error) {
 	run := &run{Runner: r, Request: q, state: local.State(r.Config.StateDir)}
 	run.Config.KeepDropped = r.Config.KeepDropped || q.Kind == Cleanup || q.Kind == Patch
+	run.Confirmer.ClaimedUser = storedClaim(q.Claim)
 	run.adoptPolicy(ctx)
 	switch {
 	case q.Kind == Undo && q.AutoConfirm && r.Confirmer.Approval != "":

@@ -3,8 +3,10 @@ package change
 import (
 	"context"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"gyrum.ai/app/change/local"
 	"gyrum.ai/app/ui/exit"
@@ -28,10 +30,20 @@ func (r *run) cleanup(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	r.outcome.Unmatched = result.Unmatched
+	unmatched := slices.Sorted(maps.Keys(result.Unmatched))
+	if len(unmatched) > 0 && r.Confirmer.Via != ViaSSH { // a controller looks at all its hosts
+		return exit.Usage("--adopted %s: %s", unmatched[0], result.Unmatched[unmatched[0]])
+	}
+
 	if r.Confirmer.Via != ViaSSH || r.ConfirmPlan == "" { // otherwise the controller has shown them with the plan
-		r.Observer.List("Somebody changed these, so they stay until you remove them or declare them absent:", result.Changed)
-		r.Observer.List("These are in use, so they stay:", result.InUse)
-		r.Observer.List("gyrum never removes these:", result.Never)
+		for _, id := range unmatched {
+			r.Observer.Note("--adopted %s has no effect on this host: %s", id, result.Unmatched[id])
+		}
+		r.Observer.List("Somebody changed these, so they stay until you remove them or declare them absent:", result.Changed.Lines())
+		r.Observer.List("These are in use, so they stay:", result.InUse.Lines())
+		r.Observer.List("gyrum never removes these:", result.Never.Lines())
+		r.Observer.List("These were there before gyrum, so they stay:", result.Adopted.Lines())
 		r.Observer.List("These cannot be removed:", result.Impossible)
 	}
 	forget := func() {
@@ -41,7 +53,9 @@ func (r *run) cleanup(ctx context.Context) error {
 	}
 	if result.Resources == 0 {
 		r.Observer.Note("there is nothing to clean up")
-		forget()
+		if len(unmatched) == 0 { // otherwise the controller may refuse the command, and show no list
+			forget()
+		}
 		return r.idle(ctx, r.partial(dir, result.Host))
 	}
 	if err := r.apply(ctx, r.partial(dir, result.Host)); err != nil {
@@ -70,6 +84,8 @@ func (r *run) writeCleanup(ctx context.Context, dir string) (*undo.Cleanup, undo
 	hasContent, done := host.ContentTest(r.files(), r.Config.StateDir)
 	defer done()
 	applied := e.Pruner().Applied // it keeps the types after the engine is closed
+	applied.Named = r.Adopted
+	applied.Obstacles = func(last []drift.Resource) map[string]undo.Obstacle { return e.Pruner().Obstacles(ctx, last) }
 	result, err := applied.WriteCleanup(dir, e.Target().Host, logs, e.Target().Resources, e.Pruner().Declared(), hasContent)
 	if err == nil { // the journal records the commit that has dropped the resources
 		err = os.WriteFile(filepath.Join(dir, catalog.RevisionFile), []byte(e.Catalog().Revision), 0o600)

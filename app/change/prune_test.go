@@ -102,6 +102,8 @@ func (s *site) do(step string) {
 	case "host":
 		s.host = name
 		s.writeRecord()
+	case "adopt":
+		adoptAll(s.t, s.config())
 	case "forget":
 		_, err := journal.Prune(fsys.System("/"), s.state, journal.Retention{MaxRuns: 1}, time.Now())
 		s.must(err)

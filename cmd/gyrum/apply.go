@@ -264,6 +264,9 @@ func (p *program) change(cmd *cobra.Command, a *applyFlags) (err error) {
 	if a.Reject {
 		r.Config.Catalog = cmp.Or(remote.LastCatalog(p.flags.stateDir), p.flags.catalog) // for custom types
 	}
+	if isOfPerson(r.Confirmer) {
+		a.Claim = change.Claim(p.flags.catalog, p.getenv)
+	}
 	outcome, err := r.Do(cmd.Context(), a.Request)
 	if errors.Is(err, change.ErrKeepEdits) {
 		a.Selection.KeepEdits = true

@@ -29,3 +29,9 @@ func confirmer(p *program) journal.Confirmer {
 	}
 	return c
 }
+
+// isOfPerson reports whether somebody may have given the command. Nobody gives that of a timer or a
+// unit, and an approval has signatures.
+func isOfPerson(c journal.Confirmer) bool {
+	return c.Approval == "" && c.Via != "timer" && c.Via != "unit"
+}

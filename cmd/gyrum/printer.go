@@ -256,7 +256,11 @@ func (p *printer) repeat(o *change.Outcome, sel *selectionFlags) string {
 	case o.Undoes != nil:
 		return p.repeatUndo(o)
 	case p.request.Kind == change.Cleanup:
-		return p.commandLine("cleanup", host)
+		var args []string
+		for _, id := range p.request.Adopted {
+			args = append(args, "--adopted", id)
+		}
+		return p.commandLine("cleanup", host, args...)
 	case p.request.Kind != change.Patch:
 		return p.commandLine("apply", host, append(sel.Arguments(), p.request.repeated()...)...)
 	case patch.Images:

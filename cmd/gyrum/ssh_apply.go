@@ -166,7 +166,10 @@ unmodified resources that gyrum created, and lists those that it keeps. It has t
 against lock-outs, for example if it removes the login's key.
 
 It does not apply the catalog or check for drift. If a dropped site is part of a file that stays,
-gyrum ssh apply takes it offline, so apply first.`,
+gyrum ssh apply takes it offline, so apply first.
+
+` + adoptedHelp + ` A host that has no such
+resource says so, and the command fails if none has it.`,
 		Example:           `  gyrum ssh cleanup role:web`,
 		ValidArgsFunction: p.completeHosts,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -184,6 +187,7 @@ gyrum ssh apply takes it offline, so apply first.`,
 	a.diffFlags.add(cmd)
 	a.addConfirmWithin(cmd)
 	a.addUndoOn(cmd)
+	a.addAdopted(cmd)
 	cmd.Flags().BoolVar(&a.DryRun, "dry-run", false, "show the plan, and remove nothing")
 	a.addOverrides(cmd)
 	a.addWaves(cmd)

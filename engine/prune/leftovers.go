@@ -19,11 +19,11 @@ import (
 
 // Leftovers returns what the catalog no longer declares and is still on the host.
 func (p *Pruner) Leftovers(ctx context.Context) (leftover.Report, error) {
-	dropped, removable, err := p.Applied.Leftovers(p.Target.Host, p.Target.Resources, sync.OnceValue(p.Declared))
+	left, err := p.Applied.Leftovers(p.Target.Host, p.Target.Resources, sync.OnceValue(p.Declared))
 	if err != nil {
 		return leftover.Report{}, err
 	}
-	report := leftover.Report{Dropped: dropped, AllStay: len(removable) == 0}
+	report := leftover.Report{Dropped: left.Dropped, AllStay: len(left.Removable) == 0, HasAdopted: left.HasAdopted}
 	remains, effects, err := p.observeAccess(ctx)
 	p.Applied.MarkLastLogins(remains, p.Target.Resources)
 	pruned := slices.Collect(maps.Values(p.State.keys))
@@ -45,7 +45,7 @@ func (p *Pruner) Leftovers(ctx context.Context) (leftover.Report, error) {
 		access.IsInFile = baseline.AccessOf(&r.Earlier) == baseline.LoginLines
 		if slices.Contains(pruned, r.Key) {
 			access.EndedBy = leftover.Apply
-		} else if slices.Contains(removable, r.Key) {
+		} else if slices.Contains(left.Removable, r.Key) {
 			access.EndedBy = leftover.Cleanup
 		} else {
 			access.IsLastLogin = r.IsLastLogin

@@ -1,12 +1,16 @@
 package undo
 
 import (
+	"cmp"
 	"maps"
 	"slices"
+	"time"
 
 	"gyrum.ai/engine/baseline"
+	"gyrum.ai/engine/host"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/format/sshdconfig"
 )
 
 // droppedAdopted returns the adopted resources that the catalog no longer declares and that may still exist, by id. isPresent
@@ -58,22 +62,76 @@ func sparing(adopted map[string]baseline.Thing, declared func(drift.ThingKind, s
 	}
 }
 
-// unlisted returns the sorted ids of the adopted resources that no cleanup has reported.
-func unlisted(adopted map[string]baseline.Thing) []string {
-	var ids []string
-	for id, t := range adopted {
-		if !t.Listed {
-			ids = append(ids, id)
+// adoptedThings returns some adopted resources as they were last declared, and as if gyrum had
+// created them, sorted by id. One whose declaration is unknown has no traits.
+func (c *Cleanup) adoptedThings(adopted map[string]baseline.Thing) (things []*thing) {
+	for _, id := range slices.Sorted(maps.Keys(adopted)) {
+		was := adopted[id]
+		t := &thing{on: c.on, Changed: host.Changed{Kind: was.Kind, Name: cmp.Or(was.Name, id)}, id: id}
+		if record, isKnown := c.lastRecords()[id]; isKnown && !t.isCustom() {
+			t = c.on.thingOfResource(new(record.Resource(id)))
+			t.pretendCreated()
+		}
+		t.isAdopted = true
+		things = append(things, t)
+	}
+	return things
+}
+
+// thingOfResource returns the thing of a resource of a built-in type, which no run need have changed.
+func (f *facts) thingOfResource(r *drift.Resource) *thing {
+	it := drift.Item{Resource: drift.ResourceRef{Type: r.Type, ID: r.ID}, Declared: r.View, Observed: []byte("null")}
+	return f.thingOf(it, []drift.Type{{Name: r.Type, Traits: *r.Traits()}}, true)
+}
+
+// pretendCreated gives the thing what the journal would have if a run had just created it.
+func (t *thing) pretendCreated() {
+	t.created, t.at = true, time.Now()
+	nothing := host.Place{Kind: host.Nothing}
+
+	switch {
+	case t.traits.Render == drift.RenderLines:
+		t.Kind, t.Name = "", t.id
+	case t.Kind == drift.Directory:
+		t.Effects = []host.Effect{{Name: "directory_make", Target: t.Name, Was: nothing}}
+	case t.Kind == drift.File:
+		t.Effects = []host.Effect{{Name: "file_replace", Target: t.Name, Was: nothing}}
+	case t.isKey():
+		u, _ := t.on.logins().user(t.resource().Text("user"))
+		stored, _ := t.on.logins().keysOf(u) // the plugin observes a key whose file is unknown
+		for _, key := range stored {
+			if sshdconfig.KeyBlob(key.text) == sshdconfig.KeyBlob(t.resource().Text("key")) {
+				t.Effects = []host.Effect{{Name: "line_write", Target: key.file}}
+			}
 		}
 	}
-	slices.Sort(ids)
-	return ids
+}
+
+// adoptedLeftovers returns the adopted resources that no cleanup has reported, and that the catalog
+// does not declare in another form.
+func (a Applied) adoptedLeftovers(adopted map[string]baseline.Thing, resources []drift.Resource,
+	declared func() func(drift.ThingKind, string) bool,
+) (left Left) {
+	unlisted := maps.Clone(adopted)
+	maps.DeleteFunc(unlisted, func(_ string, t baseline.Thing) bool { return t.Listed })
+	if len(unlisted) == 0 {
+		return left
+	}
+
+	c := a.newCleanup(resources)
+	for _, t := range c.adoptedThings(unlisted) {
+		if c.takeover(t, declared()) == "" {
+			left.Dropped = append(left.Dropped, t.id)
+			left.HasAdopted = left.HasAdopted || t.whyNever() == ""
+		}
+	}
+	return left
 }
 
 // WriteCleanup writes a catalog that removes what applies created and no manifest declares any
 // more. declared reports whether a manifest declares a thing now. logs are all applies of the host,
-// the oldest first. It also lists the adopted resources that the catalog has dropped, and removes
-// none of them.
+// the oldest first. Of the adopted resources that the catalog has dropped, it judges those in
+// Applied.Named in the same way, and only lists the others.
 func (a Applied) WriteCleanup(dir, hostName string, logs []*journal.Log, resources []drift.Resource, declared func(drift.ThingKind, string) bool,
 	unchanged Unchanged,
 ) (*Cleanup, error) {
@@ -83,14 +141,45 @@ func (a Applied) WriteCleanup(dir, hostName string, logs []*journal.Log, resourc
 	}
 	c := a.newCleanup(resources)
 	defer func() { c.on.realDirs = nil }() // the caller goes on to change the host
-	if err := c.writeCatalog(dir, hostName, logs, a.Types(), sparing(adopted, declared), unchanged); err != nil {
+	c.Result, c.declared = &Result{Host: hostName, does: cleaning}, declared
+	c.adopted = slices.Sorted(maps.Keys(adopted))
+
+	dropped := c.adoptedThings(adopted)
+	if c.Unmatched, err = a.unmatched(c, hostName, dropped); err != nil {
 		return nil, err
 	}
-	c.adopted = slices.Sorted(maps.Keys(adopted))
-	for _, id := range c.adopted {
-		c.Never = append(c.Never, id+": it was adopted, so it was there before gyrum; declare it absent, and an apply removes it")
+	dropped = slices.DeleteFunc(dropped, func(t *thing) bool { return c.takeover(t, declared) != "" })
+	free := a.withoutObstacles(c, dropped)
+	if err := a.listUnnamed(c, dropped, adopted, a.removableIfNamed(c, free, adopted, unchanged)); err != nil {
+		return nil, err
+	}
+
+	named := slices.DeleteFunc(free, func(t *thing) bool { return !slices.Contains(a.Named, t.id) })
+	spared := sparing(without(adopted, named), declared)
+	if err := c.writeCatalog(dir, logs, a.Types(), named, spared, unchanged); err != nil {
+		return nil, err
 	}
 	return c, nil
+}
+
+// listUnnamed lists those dropped things that the user has not named, unless a cleanup has removed
+// them. removable has the ids of those that would go.
+func (a Applied) listUnnamed(c *Cleanup, dropped []*thing, adopted map[string]baseline.Thing, removable []string) error {
+	if len(dropped) == 0 {
+		return nil
+	}
+	x, err := a.index()
+	if err != nil {
+		return err
+	}
+
+	for _, t := range dropped {
+		wasRemoved := adopted[t.id].Listed && x.Removed[t.id] && !t.Kind.IsPath() // a path is known to exist
+		if !wasRemoved && !slices.Contains(a.Named, t.id) {
+			c.Adopted.add(t.id, c.whyAdoptedStays(t, slices.Contains(removable, t.id)))
+		}
+	}
+	return nil
 }
 
 // markListed ends the note of checks about the adopted resources that a cleanup has reported.

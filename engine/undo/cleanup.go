@@ -15,7 +15,11 @@ type Cleanup struct {
 	on *facts
 	// Changed, InUse and Never list what no manifest declares any more and what stays, each with its reason: somebody changed it,
 	// something needs it, or gyrum never removes it.
-	Changed, InUse, Never []string
+	Changed, InUse, Never Stays
+	// Adopted lists the adopted resources that the user has not named. Unmatched has those of
+	// Applied.Named that are no dropped adopted resource, each with the reason.
+	Adopted   Stays
+	Unmatched map[string]string
 
 	// planned is what the catalog removes. leftovers are what gyrum created and only a person may remove.
 	planned, leftovers []*thing
@@ -27,9 +31,10 @@ type Cleanup struct {
 	// inUse has the dropped resources that stay because something needs them.
 	inUse []drift.Resource
 
-	// successors is set if the catalog has prune: true, with which more goes. inApply is set for the part that an apply prunes.
-	successors *successors
+	// prunes is set if the catalog has prune: true, with which more goes. inApply is set for the part that an apply prunes.
+	prunes     bool
 	inApply    bool
+	successors *successors
 	resources  []drift.Resource // those of the host, if they are known
 	declared   func(drift.ThingKind, string) bool
 	// matchesLast is Applied.IsAsLastDeclared.
@@ -43,14 +48,19 @@ type Cleanup struct {
 // noOtherAdministrator is why a thing in Cleanup.lastWayIn stays.
 const noOtherAdministrator = "no administrator is known who could log in without it"
 
-func (c *Cleanup) writeCatalog(dir, hostName string, logs []*journal.Log, types []drift.Type, declared func(drift.ThingKind, string) bool,
-	unchanged Unchanged,
+// writeCatalog judges what the runs have left, and the adopted things that the user has named.
+func (c *Cleanup) writeCatalog(dir string, logs []*journal.Log, types []drift.Type, named []*thing,
+	declared func(drift.ThingKind, string) bool, unchanged Unchanged,
 ) error {
-	c.Result, c.declared = &Result{Host: hostName, does: cleaning}, declared
 	things, readers := c.undeclared(logs, types, declared)
-	c.judge(things, c.droppedLines(logs, types, declared), declared, unchanged)
+	things, lines := withNamed(things, c.droppedLines(logs, types, declared), named)
+	c.judge(things, lines, declared, unchanged)
+
+	if len(named) > 0 {
+		readers = c.withDeclaredUnits(readers)
+	}
 	for _, t := range c.staying {
-		if c.successors != nil && t.Kind == drift.Unit {
+		if c.prunes && t.Kind == drift.Unit {
 			readers = append(readers, t)
 		}
 	}

@@ -34,6 +34,11 @@ type Applied struct {
 	// IsAsLastDeclared, unless nil, reports whether the path of a dropped resource has what that
 	// resource declared last. written is the declaration with which gyrum last wrote it.
 	IsAsLastDeclared func(id string, written json.RawMessage) bool
+	// Named has the ids of the adopted resources that a cleanup treats as if gyrum had created them.
+	Named []string
+	// Obstacles gets the last declarations of adopted resources, and returns by id what forbids their
+	// removal. Only a cleanup needs it.
+	Obstacles func(last []drift.Resource) map[string]Obstacle
 }
 
 // indexEdition changes when the index gets a field that must be filled from all runs.
@@ -51,8 +56,8 @@ type appliedIndex struct {
 	Removed map[string]bool
 	// Generated has the digests of the resources with which undos have restored access. Release 0.6.0 recorded them as declarations.
 	Generated map[string]bool
-	// Dropped is the result of Applied.Dropped for the runs and candidates whose digest is Judged. Removable has the baseline.KeyOf of
-	// those that a cleanup would change.
+	// Dropped is the result of Applied.Dropped for the runs, candidates and resources whose digest is
+	// Judged. Removable has the baseline.KeyOf of those that a cleanup would change.
 	Judged             string
 	Dropped, Removable []string
 
@@ -82,35 +87,50 @@ func (t *thing) indexKey() string { return string(t.Kind) + ":" + t.key() }
 // files that gyrum has only edited. declared returns the function for WriteCleanup, and is called only if the IDs of the resources
 // leave a doubt.
 func (a Applied) Dropped(hostName string, resources []drift.Resource, declared func() func(drift.ThingKind, string) bool) ([]string, error) {
-	dropped, _, err := a.Leftovers(hostName, resources, declared)
-	return dropped, err
+	left, err := a.Leftovers(hostName, resources, declared)
+	return left.Dropped, err
 }
 
-// Leftovers is like Dropped. It also returns those that a cleanup would change, in the form of Remains.Key.
-func (a Applied) Leftovers(hostName string, resources []drift.Resource, declared func() func(drift.ThingKind, string) bool) (dropped, removable []string, err error) {
+// Left is what the catalog has dropped and the host still has.
+type Left struct {
+	// Dropped is the result of Applied.Dropped. Removable has those that a cleanup would change, in
+	// the form of Remains.Key.
+	Dropped, Removable []string
+	// HasAdopted is set if one of them is adopted, and of a kind that a cleanup can remove.
+	HasAdopted bool
+}
+
+// Leftovers is like Dropped, with more details.
+func (a Applied) Leftovers(hostName string, resources []drift.Resource, declared func() func(drift.ThingKind, string) bool) (Left, error) {
 	adopted, err := a.droppedAdopted(hostName, hasID(resources), declared)
 	if err != nil {
-		return nil, nil, err
+		return Left{}, err
 	}
+	left := a.adoptedLeftovers(adopted, resources, declared)
 	spared := sync.OnceValue(func() func(drift.ThingKind, string) bool { return sparing(adopted, declared()) })
 	x, err := a.index()
 	if err != nil {
-		return unlisted(adopted), nil, err
+		return left, err
 	}
 	defer a.save(x)
 	candidates := x.candidates(a.facts(), hasID(resources), spared)
 	if x.Host != hostName || len(candidates) == 0 { // the journal may be about another host record
-		return unlisted(adopted), nil, nil
+		return left, nil
 	}
 	if err := a.judgeCandidates(x, candidates, resources, spared); err != nil {
-		return unlisted(adopted), nil, err
+		return left, err
 	}
-	return slices.Concat(x.Dropped, unlisted(adopted)), x.Removable, nil
+	left.Dropped, left.Removable = slices.Concat(x.Dropped, left.Dropped), x.Removable
+	return left, nil
 }
 
 // judgeCandidates brings Dropped and Removable of the index up to date.
 func (a Applied) judgeCandidates(x *appliedIndex, candidates []string, resources []drift.Resource, declared func() func(drift.ThingKind, string) bool) error {
-	digest := canonical.Digest([]byte(strings.Join(slices.Concat(x.Changing, candidates, []string{strconv.FormatBool(a.Prunes)}), "\x00")))
+	premises := slices.Concat(x.Changing, candidates, []string{strconv.FormatBool(a.Prunes)})
+	for i := range resources { // any of them may take a candidate over
+		premises = append(premises, string(resources[i].View))
+	}
+	digest := canonical.Digest([]byte(strings.Join(premises, "\x00")))
 	if digest == x.Judged {
 		return nil
 	}
@@ -162,6 +182,12 @@ func (a Applied) Forget(c *Cleanup) error {
 		if entry, found := x.Things[t.indexKey()]; found {
 			entry.Listed = true
 			x.Things[t.indexKey()] = entry
+		}
+	}
+	for key, entry := range x.Things { // an apply may have restarted an adopted unit
+		if entry.Kind == drift.Unit && slices.Contains(c.adopted, entry.ID) {
+			entry.Listed = true
+			x.Things[key] = entry
 		}
 	}
 	x.Judged, x.modified = "", true // somebody may have removed a line by hand

@@ -209,6 +209,14 @@ func (f *facts) packageHistory() []pkgdb.Event {
 	return pkgdb.Open("/").History()
 }
 
+// packageScripts returns the scripts that dpkg runs for the packages. Only this machine has those.
+func (f *facts) packageScripts() []pkgdb.Record {
+	if f.machine != nil {
+		return nil
+	}
+	return pkgdb.Open("/").Scripts()
+}
+
 // installedPackages returns the packages with their dependencies. Only this machine has those.
 func (f *facts) installedPackages() ([]pkgdb.Package, error) {
 	if f.machine != nil {

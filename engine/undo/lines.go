@@ -46,14 +46,13 @@ func (c *Cleanup) droppedLines(logs []*journal.Log, types []drift.Type, declared
 		c.followKeptEdit(t, known)
 		res := t.builtIn()
 		file, line := res.Text("path"), res.Text("line")
-		isOwnThing := c.successors != nil || declared(drift.File, file)
+		isOwnThing := c.prunes || declared(drift.File, file)
 		if t.gone || !isOwnThing || !t.isInFile() {
 			continue
 		}
 		isEdited := slices.ContainsFunc(c.resources, func(r drift.Resource) bool { return r.ID == t.id && c.on.abandons(&r, res) })
 		isTakenOver := declared("", "the content of "+c.on.realPath(file)) || declared("", "the line "+line+" in "+c.on.realPath(file))
-		isDeclaredKey := sshdconfig.KeyBlob(line) != "" && hasDeclaredKey(c.on.logins().ownersOfKeys(file), line, declared)
-		if declared("", t.id) && !isEdited || isTakenOver || isDeclaredKey {
+		if declared("", t.id) && !isEdited || isTakenOver || c.on.isDeclaredKey(res, declared) {
 			continue
 		}
 		if isEdited {
@@ -63,6 +62,12 @@ func (c *Cleanup) droppedLines(logs []*journal.Log, types []drift.Type, declared
 	}
 	slices.SortFunc(dropped, func(a, b *thing) int { return cmp.Or(strings.Compare(a.id, b.id), strings.Compare(a.key(), b.key())) })
 	return dropped
+}
+
+// isDeclaredKey reports whether a resource is a line with an SSH key that an ssh_key declares.
+func (f *facts) isDeclaredKey(r *drift.Resource, declared func(drift.ThingKind, string) bool) bool {
+	line := r.Text("line")
+	return sshdconfig.KeyBlob(line) != "" && hasDeclaredKey(f.logins().ownersOfKeys(r.Text("path")), line, declared)
 }
 
 // followKeptEdit gives a line or a block that has left its file the last declaration of its resource.
@@ -126,14 +131,12 @@ func (c *Cleanup) judgeLine(t *thing) {
 	})
 	why := ""
 	switch {
-	case goesWithFile:
+	case goesWithFile || c.successors.of(t) != "":
 		return
-	case c.successors == nil:
+	case !c.prunes && !t.isAdopted:
 		why = "its file is still managed"
-	case c.successors.of(t) != "":
-		return
 	case c.lastWayIn[t]:
-		c.InUse = append(c.InUse, t.Name+": "+noOtherAdministrator)
+		c.InUse.add(t.Name, noOtherAdministrator)
 		c.edited = append(c.edited, t)
 		return
 	case t.isCustom() || !t.isIntactLine():
@@ -146,7 +149,7 @@ func (c *Cleanup) judgeLine(t *thing) {
 		why = "it has replaced a line that was there before, and its value stays; to get the old value back, declare that"
 	}
 	if why != "" {
-		c.Never = append(c.Never, t.Name+": "+why)
+		c.Never.add(t.Name, why)
 		c.edited = append(c.edited, t)
 		return
 	}

@@ -11,6 +11,7 @@ import (
 	"gyrum.ai/engine/host"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/system/pkgdb"
+	"gyrum.ai/internal/util/lazy"
 )
 
 // packaged is what Debian packages have to do with some things.
@@ -53,6 +54,44 @@ func (f *facts) readPackaged(things []*thing) *packaged {
 	}
 	return p
 }
+
+// makersOf returns the packages that have made some paths, although dpkg does not list these: ucf
+// manages them, or a script of the package names them.
+func (f *facts) makersOf(things []*thing) (makers map[*thing]string, unread error) {
+	byPath := map[string]*thing{}
+	for _, t := range things {
+		if t.Kind.IsPath() {
+			byPath[t.Name], byPath[t.key()] = t, t
+		}
+	}
+	if len(byPath) == 0 {
+		return nil, nil
+	}
+
+	makers = map[*thing]string{}
+	note := func(pkg, text string) {
+		for _, name := range pathInScript().FindAllString(text, -1) {
+			if t := byPath[path.Clean(name)]; t != nil {
+				makers[t] = pkgdb.BaseName(pkg)
+			}
+		}
+	}
+	for _, script := range f.packageScripts() {
+		text, err := f.read(script.Path)
+		unread = cmp.Or(unread, err)
+		note(script.Package, string(text))
+	}
+
+	registry, err := f.read("/var/lib/ucf/registry")
+	for line := range strings.Lines(string(registry)) {
+		if words := strings.Fields(line); len(words) == 2 {
+			note(words[0], words[1])
+		}
+	}
+	return makers, cmp.Or(unread, err)
+}
+
+var pathInScript = lazy.Regexp(`/[\w./+@-]+`)
 
 // merged returns one name for a path below /lib and the same below /usr/lib. dpkg can know either.
 func merged(file string) string { return strings.TrimPrefix(file, "/usr") }

@@ -91,7 +91,7 @@ func (a Applied) Prune(p Pruning) ([]Removal, error) {
 	unchanged, done := host.ContentTest(f.system, a.StateDir)
 	defer done()
 
-	c := &Cleanup{on: f, successors: f.newSuccessors(p.Resources), resources: p.Resources, inApply: true}
+	c := &Cleanup{on: f, successors: f.newSuccessors(p.Resources), resources: p.Resources, prunes: true, inApply: true}
 	c.matchesLast = a.IsAsLastDeclared
 	c.lastRecords = lastRecords
 	things, _ := c.undeclared(logs, a.Types(), declared)
@@ -216,21 +216,19 @@ func depth(t *thing) int {
 func (a Applied) newCleanup(resources []drift.Resource) *Cleanup {
 	c := &Cleanup{on: a.facts(), resources: resources, matchesLast: a.IsAsLastDeclared, lastRecords: a.lastRecords()}
 	c.on.realDirs = map[string]string{}
-	if a.Prunes {
-		c.successors = c.on.newSuccessors(resources)
-	}
+	c.prunes, c.successors = a.Prunes, c.on.newSuccessors(resources)
 	return c
 }
 
 // stops reports whether a dropped unit is stopped although its file stays. That of sshd never is.
 func (c *Cleanup) stops(unit *thing) bool {
 	wasStarted := unit.created && baseline.AccessOf(unit.builtIn()) == baseline.RunningUnit
-	return c.successors != nil && wasStarted && !gates.Has(unit.Name, gates.Admits)
+	return (c.prunes && wasStarted || unit.isAdopted) && !gates.Has(unit.Name, gates.Admits)
 }
 
 // endsLogin reports whether the thing is an account that loses its login instead of going. An apply never removes one.
 func (c *Cleanup) endsLogin(t *thing, stays bool) bool {
-	if c.successors == nil || !t.created || switchOf(t.builtIn()).field == "" {
+	if !c.prunes || !t.created || switchOf(t.builtIn()).field == "" {
 		return false
 	}
 	if t.Kind == drift.User {

@@ -3,7 +3,6 @@ package undo
 import (
 	"cmp"
 	"encoding/json"
-	"fmt"
 	"path"
 	"slices"
 	"strconv"
@@ -28,7 +27,7 @@ func (c *Cleanup) removable(things []*thing, declared func(drift.ThingKind, stri
 	})
 	for _, t := range order {
 		var why string
-		var list *[]string
+		var list *Stays
 		switch t.Kind {
 		case "":
 			if !t.isThere() {
@@ -54,7 +53,7 @@ func (c *Cleanup) removable(things []*thing, declared func(drift.ThingKind, stri
 		if list == nil && t.strategy == drift.Never {
 			list, why = &c.Never, "its type is never cleaned up; declare it absent, and an apply removes it"
 		}
-		t.changesKind = c.inApply && t.Kind.IsPath() && c.on.needsOtherKind(c.resources, t.Name)
+		t.changesKind = (c.inApply || !c.prunes) && t.Kind.IsPath() && c.on.needsOtherKind(c.resources, t.Name)
 		if successor := c.successors.of(t); list == nil && successor != "" && !t.changesKind {
 			list, why = &c.InUse, successor+" still needs it"
 		}
@@ -68,11 +67,11 @@ func (c *Cleanup) removable(things []*thing, declared func(drift.ThingKind, stri
 			t.losesLogin, goes[t] = true, true
 			why += "; it loses its login"
 		}
-		if c.successors != nil && t.Kind == drift.File && !t.created && t.resource().Traits().Render == drift.RenderLines {
+		if c.prunes && t.Kind == drift.File && !t.created && t.resource().Traits().Render == drift.RenderLines {
 			continue // its lines are judged one by one
 		}
 		if list != nil {
-			*list = append(*list, fmt.Sprintf("%s: %s", t, why))
+			list.add(t.String(), why)
 			if t.Kind == drift.Unit || t.Kind == drift.Directory {
 				c.staying = append(c.staying, t)
 			}
@@ -83,7 +82,7 @@ func (c *Cleanup) removable(things []*thing, declared func(drift.ThingKind, stri
 			isOwnAccount := t.created && t.Kind == drift.User && c.on.logins().mayWork(t.Name)
 			if list == &c.Changed || isNeededFile || isOwnAccount {
 				c.leftovers = append(c.leftovers, t)
-			} else if t.staysChanged() {
+			} else if t.staysChanged() && c.takeover(t, declared) == "" {
 				c.edited = append(c.edited, t)
 			}
 			continue
@@ -115,7 +114,10 @@ func turn(t *thing) int {
 func (t *thing) isProject() bool { return t.traits != nil && t.makes(drift.LiveComposeProject) }
 
 // judgePart returns why a redeclared resource stays, and the list for it. The list is nil if it can go.
-func (c *Cleanup) judgePart(t *thing, things []*thing, declared func(drift.ThingKind, string) bool) (*[]string, string) {
+func (c *Cleanup) judgePart(t *thing, things []*thing, declared func(drift.ThingKind, string) bool) (*Stays, string) {
+	if why := c.takeover(t, declared); why != "" {
+		return &c.InUse, why
+	}
 	if !t.created && t.resource().Traits().Shared {
 		return &c.Never, "it was there before gyrum changed it, and its value stays; to get the old value back, declare that"
 	}
@@ -131,14 +133,8 @@ func (c *Cleanup) judgePart(t *thing, things []*thing, declared func(drift.Thing
 	if database := t.formerDatabase(slices.Concat(things, c.kept)); database != "" {
 		return &c.InUse, "it has owned the database " + database + ", and may still own tables there; declare it absent, and an apply removes it"
 	}
-	if heir, _ := heirOf(t.builtIn(), c.resources); heir != "" {
-		return &c.InUse, heir + " still needs it"
-	}
 	if p := t.declaredBelow(c.kept); p != "" {
 		return &c.InUse, "a manifest declares " + p + " in it"
-	}
-	if _, file := t.resource().Owned(); t.resource().Traits().Shared && declared("", "the content of "+c.on.realPath(file)) {
-		return &c.InUse, "a manifest declares the whole file " + file
 	}
 	var part struct{ User, Group string }
 	_ = json.Unmarshal(t.Declared, &part) // other resources need not have these
@@ -166,7 +162,7 @@ func (c *Cleanup) judgePart(t *thing, things []*thing, declared func(drift.Thing
 }
 
 // judgePath returns why a file or a directory stays, and the list for it. The list is nil if it can go.
-func (c *Cleanup) judgePath(t *thing, gone map[string]bool, known *packaged, declared func(drift.ThingKind, string) bool, unchanged Unchanged) (*[]string, string) {
+func (c *Cleanup) judgePath(t *thing, gone map[string]bool, known *packaged, declared func(drift.ThingKind, string) bool, unchanged Unchanged) (*Stays, string) {
 	var foreign string
 	if t.Kind == drift.Directory { // a link to a directory can go, whatever is in there
 		foreign = c.on.remainingEntry(t.Name, gone)
@@ -191,6 +187,8 @@ func (c *Cleanup) judgePath(t *thing, gone map[string]bool, known *packaged, dec
 		return &c.InUse, "it belongs to the package " + known.owners[merged(c.on.realPath(t.Name))]
 	case declared("", t.Name):
 		return &c.InUse, "a manifest declares a key in it"
+	case t.isAdopted && t.isUnitFile() && declared(drift.Unit, path.Base(t.Name)):
+		return &c.InUse, c.whyUnitStays(path.Base(t.Name))
 	case c.on.realPath(t.Name) == "/root/.ssh/authorized_keys":
 		return &c.InUse, "root logs in with the keys in it"
 	case t.isHome() && c.on.mayHaveAccount(drift.User, t.resource().Text("owner")):
@@ -216,6 +214,8 @@ func (f *facts) remainingEntry(dir string, gone map[string]bool) string {
 	return ""
 }
 
+func (t *thing) isUnitFile() bool { return slices.Contains(unitFiles(path.Base(t.Name), nil), t.Name) }
+
 func (t *thing) isHome() bool { return declares.ImpliedKind(t.resource()) == declares.ImpliedHome }
 
 // hasDeclaredAccess reports whether a path still is of the kind that gyrum made, with the owner, the group and the mode that were
@@ -240,7 +240,7 @@ func isAccount(declared string, id uint32, idOf func(name string) string) bool {
 }
 
 // judgePackage returns why a package stays, and the list for it. If it can go, it notes which files of units go with it.
-func (c *Cleanup) judgePackage(t *thing, gone map[string]bool, known *packaged, declared func(drift.ThingKind, string) bool) (*[]string, string) {
+func (c *Cleanup) judgePackage(t *thing, gone map[string]bool, known *packaged, declared func(drift.ThingKind, string) bool) (*Stays, string) {
 	if !t.created {
 		return &c.Never, "it was installed before gyrum changed it"
 	}
@@ -258,7 +258,7 @@ func (c *Cleanup) judgePackage(t *thing, gone map[string]bool, known *packaged, 
 	units := known.units[pkgdb.BaseName(t.Name)]
 	for _, file := range units {
 		if unit := path.Base(file); declared(drift.Unit, unit) {
-			return &c.InUse, "a manifest declares its unit " + unit
+			return &c.InUse, c.whyUnitStays(unit)
 		}
 	}
 	for _, file := range units {

@@ -12,6 +12,7 @@ import (
 
 	"gyrum.ai/internal/backend/postgres"
 	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/format/sshdconfig"
 	"gyrum.ai/internal/format/unitfile"
 	"gyrum.ai/internal/history"
 )
@@ -46,9 +47,44 @@ func (s *successors) of(t *thing) string {
 	}
 	old := t.builtIn()
 	for i := range s.resources {
-		if r := &s.resources[i]; s.on.overlapInFile(old, r) || isSameRule(old, r) {
+		if r := &s.resources[i]; s.on.overlapInFile(old, r) || isSameRule(old, r) || t.isKeyIn(r) {
 			return r.ID
 		}
+	}
+	return ""
+}
+
+// isKeyIn reports whether the thing is an SSH key that a line or a block declares in its file.
+func (t *thing) isKeyIn(r *drift.Resource) bool {
+	file := t.keyFile()
+	return file != "" && r.Traits().Shared && t.on.realPath(r.Text("path")) == t.on.realPath(file) &&
+		slices.Contains(blobsIn(r.Text("line")+r.Text("block")), sshdconfig.KeyBlob(t.resource().Text("key")))
+}
+
+// takeover returns how the catalog goes on declaring a dropped thing in another form, or "".
+func (c *Cleanup) takeover(t *thing, declared func(drift.ThingKind, string) bool) string {
+	r := t.builtIn()
+	heir, _ := heirOf(r, c.resources)
+	if id := cmp.Or(heir, c.successors.of(t)); id != "" {
+		return id + " still needs it"
+	}
+
+	files := []string{t.keyFile(), t.made(drift.File)}
+	if r.Traits().Shared {
+		files = append(files, r.Text("path"))
+	}
+	for _, file := range files {
+		if file != "" && declared("", "the content of "+c.on.realPath(file)) {
+			return "a manifest declares the whole file " + file
+		}
+	}
+
+	switch {
+	case t.Kind == drift.File && declared("", t.Name):
+		return "a manifest declares a key in it"
+	case t.isAdopted && t.Kind == "" && !r.Traits().Shared && isStillDeclared(r, declared),
+		t.isAdopted && c.on.isDeclaredKey(r, declared):
+		return "another resource declares the same"
 	}
 	return ""
 }

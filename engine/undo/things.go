@@ -43,6 +43,7 @@ type thing struct {
 	// declaredAs is the baseline.KeyOf of the resource in the host's own catalog, and declaredID its id. An undo may use another type.
 	declaredAs, declaredID string
 	pruned                 bool // the run has pruned it
+	isAdopted              bool // it stands for an adopted resource, and not for what a run has changed
 	losesLogin             bool // it is an account that stays without its login
 	losesDefault           bool // it is a locale that stays, and the earlier default returns
 }
@@ -198,6 +199,9 @@ func resolve(tree files.Tree, name string) string {
 func (t *thing) String() string {
 	if t.Kind == "" {
 		return t.Name
+	}
+	if t.isAdopted { // as the user has named it
+		return t.id
 	}
 	if t.Kind == drift.Directory && t.isDownload() {
 		return "download " + t.Name

@@ -102,6 +102,9 @@ func (c change) exposureBy(actions map[string]drift.Item) string {
 func (r Run) author() string {
 	start := r.log.Start
 	who := cmp.Or(start.Confirmed.People, start.Confirmed.SudoUser, start.Confirmed.User, "somebody")
+	if claim := start.Confirmed.ClaimClause(); claim != "" {
+		who += claim + ","
+	}
 	text := fmt.Sprintf("by %s in the %s %s", who, r.Kind, r.Identity())
 	if start.Catalog.Revision != "" {
 		text += fmt.Sprintf(", from commit %.7s", start.Catalog.Revision)

@@ -53,6 +53,7 @@ func (c *Controller) command(filters, name string, args ...string) string {
 // changeRequest is request for a change.
 func (c *Controller) changeRequest(h *host, q change.Request) remote.Request {
 	r := c.request(h)
+	q.Claim = c.claim()
 	r.Kind, r.Change = remote.Change, &q
 	r.Keep = q.Kind != change.Pause && q.Kind != change.Confirm // the plan, the change and its undo share one login
 	return r

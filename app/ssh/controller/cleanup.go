@@ -1,10 +1,15 @@
 package controller
 
 import (
+	"fmt"
 	"maps"
+	"slices"
+	"strings"
 
 	"gyrum.ai/app/change"
 	"gyrum.ai/app/ssh/remote"
+	"gyrum.ai/app/ui/exit"
+	"gyrum.ai/app/ui/text"
 )
 
 // Cleanup is like Apply for the removal of what the catalog no longer declares.
@@ -24,12 +29,16 @@ func (c *Controller) Cleanup(words string, q change.Request, r Rollout) error {
 	err := c.planAndReview(func(h *host) {
 		planning := change.New(change.Cleanup)
 		planning.DryRun = q.DryRun // so the host does not note that the user has reviewed what stays
+		planning.Adopted = q.Adopted
 		r := c.changeRequest(h, planning)
 		r.Ledger.Position = true
 		h.setPlan(c.callAndReview(h, r, call))
 		c.protect(h, q)
 	})
 	if err != nil {
+		return err
+	}
+	if err := c.checkAdopted(q.Adopted); err != nil {
 		return err
 	}
 	if q.DryRun {
@@ -42,6 +51,29 @@ func (c *Controller) Cleanup(words string, q change.Request, r Rollout) error {
 		h.reply = call(h, c.job(h, q))
 		c.logInAgain(h, q)
 	}})
+}
+
+// checkAdopted returns an error if every selected host has rejected one of the ids. Otherwise, the
+// hosts that have rejected one say so beside their plans.
+func (c *Controller) checkAdopted(ids []string) error {
+	for _, id := range ids {
+		var reasons []string
+		hostsWith := map[string][]string{}
+		for _, h := range c.hosts {
+			why := h.planned.Unmatched[id]
+			hostsWith[why] = append(hostsWith[why], h.Name)
+		}
+		if len(c.hosts) == 0 || hostsWith[""] != nil {
+			continue
+		}
+
+		for _, why := range slices.Sorted(maps.Keys(hostsWith)) {
+			hosts := text.SomeNames(hostsWith[why])
+			reasons = append(reasons, fmt.Sprintf("--adopted %s on %s: %s", id, hosts, text.Clean(why)))
+		}
+		return exit.Usage("%s", strings.Join(reasons, "\n"))
+	}
+	return nil
 }
 
 // attachTypes is attachFiles with all custom types, since the host may no longer declare a resource of the one that must remove it.

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"gyrum.ai/app/author/secrets"
+	"gyrum.ai/app/change"
 	"gyrum.ai/app/rollout/ledger"
 	"gyrum.ai/app/ssh/remote"
 	"gyrum.ai/app/ssh/rollback"
@@ -106,6 +107,8 @@ type Controller struct {
 	announceUpload   sync.Once
 	// confirmedBy is how the user has confirmed the plan, or "" for its hash.
 	confirmedBy string
+	// claim returns who the user says they are.
+	claim func() string
 	// origin identifies the rollout once it is confirmed.
 	origin journal.Origin
 	// failures are the failed rollouts that this machine and the contacted hosts know. recording guards them.
@@ -133,6 +136,7 @@ type Controller struct {
 // Run opens the catalog and calls do. It contacts no host.
 func Run(ctx context.Context, o Options, console Console, do func(*Controller) error) (err error) {
 	c := &Controller{Options: o, Console: console, ctx: ctx}
+	c.claim = sync.OnceValue(func() string { return change.Claim(c.Catalog, c.Getenv) })
 	if c.key, err = c.readKey(); err != nil {
 		return exit.Usage("--identity: %w", err)
 	}

@@ -28,6 +28,7 @@ func (c *Controller) noteLeftovers() {
 		if len(h.planned.Dropped) > 0 && !isBehind {
 			left.Dropped, hosts = append(left.Dropped, h.planned.Dropped...), append(hosts, h.Name)
 			left.AllStay = left.AllStay && h.planned.AllStay
+			left.HasAdopted = left.HasAdopted || h.planned.HasAdopted
 		}
 	}
 	c.warnOfAccess(left.Access, hostsWith)

@@ -156,8 +156,11 @@ type Reply struct {
 	// LeftDown and Unrestored are those of change.Outcome.
 	LeftDown   string `json:"left_down,omitempty"`
 	Unrestored string `json:"unrestored,omitempty"`
-	// AllStay and DroppedAccess are the other fields of a leftover.Report.
+	// Unmatched is that of change.Outcome.
+	Unmatched map[string]string `json:"unmatched,omitempty"`
+	// AllStay, HasAdopted and DroppedAccess are the other fields of a leftover.Report.
 	AllStay       bool              `json:"all_stay,omitempty"`
+	HasAdopted    bool              `json:"has_adopted,omitempty"`
 	DroppedAccess []leftover.Access `json:"dropped_access,omitempty"`
 	// NeedsRecord is the result of the engine's method of this name. It is also set if the status of the
 	// host has other problems than the plan.

@@ -35,6 +35,7 @@ func (s *Session) change(ctx context.Context) error {
 	s.reply.Outage = outcome.Outage
 	s.reply.LeftDown = outcome.LeftDown
 	s.reply.Unrestored = outcome.Unrestored
+	s.reply.Unmatched = outcome.Unmatched
 	s.reply.Unchanged = !outcome.Changed
 	s.reply.Reverted = outcome.Reverted
 	s.reply.Ledger.Objections = outcome.Objections

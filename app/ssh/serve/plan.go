@@ -83,6 +83,7 @@ func (s *Session) SetDiffs(ctx context.Context, e *engine.Engine, report *drift.
 // SetLeftovers hands what the catalog no longer declares to the controller, which prints it once for all its hosts.
 func (s *Session) SetLeftovers(left leftover.Report) {
 	s.reply.Dropped, s.reply.AllStay, s.reply.DroppedAccess = left.Dropped, left.AllStay, left.Access
+	s.reply.HasAdopted = left.HasAdopted
 	if s.reply.Plan != nil && len(s.reply.Changes) == 0 && s.statusHasOtherProblems() {
 		s.reply.NeedsRecord = true
 	}

@@ -60,7 +60,7 @@ func confirmedBy(c journal.Confirmer) string {
 	if c.Via != "" && c.Via != "terminal" {
 		who += " (" + c.Via + ")"
 	}
-	return Clean(strings.TrimSpace(how + ", " + who))
+	return Clean(strings.TrimSpace(how + ", " + who + c.ClaimClause()))
 }
 
 // RunHead returns the header of a recorded run.

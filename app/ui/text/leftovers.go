@@ -23,6 +23,9 @@ func Dropped(left leftover.Report, hosts, cleanup string, all bool) string {
 	if left.AllStay {
 		remedy = "such a resource stays as it is, and a replaced value returns only if you declare the old one; to see why and end this note, run " + cleanup
 	}
+	if left.HasAdopted {
+		remedy += ", which also lists what --adopted ID can remove"
+	}
 	return Clean(fmt.Sprintf("%s that gyrum managed%s %s no longer in the catalog (%s); %s",
 		words.Count(len(things), "resource"), onHosts(hosts), are, strings.Join(shown, ", "), remedy))
 }

@@ -6,6 +6,8 @@ type Report struct {
 	// Dropped names what gyrum applied or adopted, apart from what the plan prunes. AllStay is set if a cleanup would only list it.
 	Dropped []string `json:"dropped,omitempty"`
 	AllStay bool     `json:"all_stay,omitempty"`
+	// HasAdopted is set if cleanup --adopted may be able to remove one of them.
+	HasAdopted bool `json:"has_adopted,omitempty"`
 	// Access has the most urgent first.
 	Access []Access `json:"access,omitempty"`
 }

@@ -3,6 +3,7 @@ package hosts
 import (
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -45,7 +46,7 @@ func TestCleanupRemovesOnlyWhatGyrumMade(t *testing.T) {
 		t.Errorf("cleanup: %s", r)
 	}
 	for _, want := range []string{"/etc/hosts: it was there before gyrum wrote a line into it", "/etc/changed: somebody changed it", "/srv/shared: it contains file, which gyrum did not create"} {
-		if !strings.Contains(r.Stderr, want) {
+		if !strings.Contains(ungrouped(r.Stderr), want) {
 			t.Errorf("no %q in %s", want, r)
 		}
 	}
@@ -183,7 +184,7 @@ func unitsOfOthers(m *managed) {
 		m.t.Errorf("cleanup proposes %s: %s", got, o)
 	}
 	for _, want := range []string{"theirs.service: gyrum changed its state, but did not create it", "plain: somebody installed it again", "eager-daemon: a manifest declares its unit"} {
-		if !strings.Contains(o.result.Stderr, want) {
+		if !strings.Contains(ungrouped(o.result.Stderr), want) {
 			m.t.Errorf("no %q in %s", want, o)
 		}
 	}
@@ -230,7 +231,7 @@ func packagedFiles(m *managed) {
 	m.converge()
 	m.resources("- {type: package, name: with-conf}\n- {type: package, name: \"plain:" + m.Shell("dpkg --print-architecture") + "\"}")
 	o := m.gyrum("cleanup")
-	if o.drifted() != "" || !strings.Contains(o.result.Stderr, "/etc/with-conf.conf: it belongs to the package with-conf") {
+	if o.drifted() != "" || !strings.Contains(ungrouped(o.result.Stderr), "/etc/with-conf.conf: it belongs to the package with-conf") {
 		m.t.Errorf("cleanup proposes %s: %s", o.drifted(), o)
 	}
 }
@@ -310,7 +311,7 @@ func keysAndMemberships(m *managed) {
 	m.converge()
 	m.resources(key("new", "later") + key("another", "same") + "- {type: user, name: fay, groups: [team]}")
 	m.converge()
-	if r := m.Run(command("cleanup", "--auto-confirm")...); r.Code != 0 || !strings.Contains(r.Stderr, "ssh_key:eve#own: it was there before") {
+	if r := m.Run(command("cleanup", "--auto-confirm")...); r.Code != 0 || !strings.Contains(ungrouped(r.Stderr), "ssh_key:eve#own: it was there before") {
 		m.t.Errorf("cleanup: %s", r)
 	}
 	got := m.Shell("id -Gn eve; id -Gn fay; cut -d' ' -f2 /home/eve/.ssh/authorized_keys")
@@ -372,7 +373,7 @@ func neededLogins(m *managed) {
 		"ssh_key:root#one: root has no other key", "ssh_key:root#two: root has no other key", "ssh_key:una#edited: somebody changed it", "una#main: it is the user's primary group",
 		"/srv/etc/with-conf.conf: it belongs to the package with-conf", "/home/vic/.ssh/authorized_keys: a manifest declares a key in it",
 	} {
-		if !strings.Contains(o.result.Stderr, want) {
+		if !strings.Contains(ungrouped(o.result.Stderr), want) {
 			m.t.Errorf("no %q in %s", want, o)
 		}
 	}
@@ -404,4 +405,13 @@ func neededLogins(m *managed) {
 // keyOf returns what looks like a public key, with a name in it.
 func keyOf(name string) string {
 	return "AAAAC3NzaC1lZDI1NTE5AAAAI" + strings.Repeat("0", 43-len(name)) + name
+}
+
+// ungrouped returns what a local cleanup has said, with the reason after each name.
+func ungrouped(said string) string {
+	group := regexp.MustCompile(`(?m)^  each of these \d+, because (.*):\n((?:    .*\n)+)`)
+	return group.ReplaceAllStringFunc(said, func(text string) string {
+		parts := group.FindStringSubmatch(text)
+		return strings.ReplaceAll(parts[2], "\n", ": "+parts[1]+"\n")
+	})
 }

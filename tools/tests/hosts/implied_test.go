@@ -90,7 +90,7 @@ func TestParentsAndHomes(t *testing.T) {
 		}
 		return r.Stderr
 	}
-	if said := cleanup(); !strings.Contains(said, "/home/old: it is the home directory of old") {
+	if said := cleanup(); !strings.Contains(ungrouped(said), "/home/old: it is the home directory of old") {
 		t.Errorf("cleanup: %s", said)
 	}
 	want("find /opt/app /srv/mine; ls -A /home /srv/users/ann", "/opt/app\n/srv/mine\n/home:\nkept\nold\n\n/srv/users/ann:\n.ssh")

@@ -53,9 +53,9 @@ func TestSSHManualEdits(t *testing.T) {
 		m.operator(0, in+"printf 'role: site\\nversion: 1\\nresources: []\\n' >host-roles/site.yaml")
 		const note = "no longer in the catalog (file:/srv/other, file:/srv/site)"
 		m.operator(0, in+"gyrum ssh check"+state, note)
-		m.operator(0, in+"gyrum ssh cleanup --dry-run"+state, "file:/srv/site: it was adopted")
+		m.operator(0, in+"gyrum ssh cleanup --dry-run"+state, "each of these 2, because it was adopted", "  file:/srv/site\n")
 		m.operator(0, in+"gyrum ssh check"+state, note)
-		m.operator(0, in+"gyrum ssh cleanup --auto-confirm"+state, "file:/srv/other: it was adopted")
+		m.operator(0, in+"gyrum ssh cleanup --auto-confirm"+state, "each of these 2, because it was adopted", "  file:/srv/other\n")
 		m.operator(0, in+"gyrum ssh cleanup --auto-confirm"+state)
 		m.prints("cat /srv/site /srv/other", "one\none")
 		if out := m.operator(0, in+"gyrum ssh check"+state); strings.Contains(out, "cleanup") {

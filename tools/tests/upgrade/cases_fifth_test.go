@@ -41,8 +41,10 @@ var fifthCases = map[string]string{
 		grep file:$PWD/more state/adopted.json
 		cp state/adopted.json adopted.now
 		gyrum cleanup --auto-confirm $without >said 2>&1 || true
-		grep "file:$PWD/listed: it was adopted" said
-		grep "file:$PWD/taken: it was adopted" said
+		sed -n '/were there before gyrum/,$p' said >staying
+		grep "it was adopted" staying
+		grep "file:$PWD/listed" staying
+		grep "file:$PWD/taken" staying
 		cat listed taken`,
 	// On this host, the service has started after the recorded change. That is therefore dated to the present. The warning
 	// ends when the file is again as the service has loaded it.
