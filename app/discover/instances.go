@@ -62,7 +62,7 @@ func (h Host) ask(ctx context.Context, set *program.Set, query string) (string, 
 	if _, err := os.Stat(h.path(cmp.Or(set.List.Server, t.Run[0]))); errors.Is(err, fs.ErrNotExist) {
 		return "", nil
 	}
-	result, err := h.programs.Query(ctx, program.Command{Argv: t.Run, Input: t.Input}, t.Socket)
+	result, err := h.query(ctx, program.Command{Argv: t.Run, Input: t.Input}, t.Socket)
 	switch {
 	case err != nil:
 		return "", err
@@ -74,6 +74,15 @@ func (h Host) ask(ctx context.Context, set *program.Set, query string) (string, 
 		return "", fmt.Errorf("%s ended with status %d: %s", t.Run[0], result.Exit, result.Message)
 	}
 	return result.Output, nil
+}
+
+// query runs a query, with the password that the host has for the server behind a socket.
+func (h Host) query(ctx context.Context, c program.Command, socket string) (program.Result, error) {
+	if login := program.LoginAt(socket); login != nil {
+		content, _ := os.ReadFile(h.path(login.File)) // a server that needs it refuses the login
+		c.Env = login.Env(content)
+	}
+	return h.programs.Query(ctx, c, socket)
 }
 
 // undeclarable is something that a live type has found and cannot declare.

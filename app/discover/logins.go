@@ -201,7 +201,7 @@ func (h Host) findCredential(query program.Template, res *drift.Resource, candid
 
 // askWords runs a query that prints a number of words. Its error has nothing that the program printed.
 func (h Host) askWords(ctx context.Context, command program.Command, socket string, count int) ([]string, error) {
-	result, err := h.programs.Query(ctx, command, socket)
+	result, err := h.query(ctx, command, socket)
 	words := strings.Fields(result.Output)
 	if err != nil || result.State != program.Answered || result.Exit != 0 || len(words) != count {
 		return nil, errors.New(command.Argv[0] + " did not answer")

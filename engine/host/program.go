@@ -56,7 +56,8 @@ func (r *Reader) runQuery(ctx context.Context, c program.Command, socket string)
 	if r.cfg.Programs == nil {
 		return program.Result{}, fault.New(fault.Unavailable, "this host cannot run programs")
 	}
-	key := sha256.Sum256(fmt.Appendf(nil, "%q %q %q", c.Argv, c.Input, socket))
+	c.Env = r.loginEnv(ctx, program.LoginAt(socket))
+	key := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %q", c.Argv, c.Input, c.Env, socket))
 	run, _ := r.answers.byCommand.LoadOrStore(key, sync.OnceValues(func() (program.Result, error) {
 		return r.cfg.Programs.Query(ctx, c, socket)
 	}))
@@ -217,6 +218,7 @@ func (w *Writer) programChange(ctx context.Context, q idRequest) (done, error) {
 					w.r.known.Add(secret.NewValue([]byte(part)))
 				}
 			}
+			c.Env = w.r.loginEnv(ctx, set.Login())
 			printed, err := w.cfg.Programs.Change(context.WithoutCancel(ctx), c, w.r.knowSecrets(ctx).Hide)
 			if err != nil {
 				return err

@@ -101,15 +101,17 @@ type Reader struct {
 	formerOnce sync.Once
 	withheld   *withheld.Secrets
 	// lineTexts has files in which resources manage lines.
-	lineTexts  texts
-	listings   listings
-	answers    answers
-	projects   compose.Cache
-	managed    managedPaths
-	containers overrides.Containers
-	logged     inputLogCache
-	sshd       *sshd.Server
-	readers    *readers.Survey
+	lineTexts texts
+	listings  listings
+	answers   answers
+	// firstLogins has what the files with the passwords of servers held at first, by path.
+	firstLogins sync.Map
+	projects    compose.Cache
+	managed     managedPaths
+	containers  overrides.Containers
+	logged      inputLogCache
+	sshd        *sshd.Server
+	readers     *readers.Survey
 	// made and ignored are those of Spare.
 	made    func() []string
 	ignored func(p string, folder bool) bool

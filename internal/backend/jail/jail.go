@@ -38,6 +38,7 @@ func (Runner) Query(ctx context.Context, c program.Command, socket string) (prog
 		return program.Result{State: program.Missing}, nil
 	}
 	q := tool.Query{Argv: c.Argv, Timeout: queryTime, Stdin: strings.NewReader(c.Input), Limit: maxOutput}
+	q.Env = append(tool.Env(), c.Env...)
 	var answer tool.Answer
 	var runErr error
 	dialErr, err := confined(socket, func(thread tool.Thread) {
@@ -65,6 +66,8 @@ func (Runner) Query(ctx context.Context, c program.Command, socket string) (prog
 	lacksCommand := answer.Exit == exitNotFound || commandNotFound().MatchString(message)
 	if lacksCommand && answer.Output == "" {
 		result.State = program.Missing
+	} else if login := program.LoginAt(socket); login != nil && answer.Exit != 0 {
+		result.Message += "; " + login.Advice()
 	}
 	return result, nil
 }
@@ -77,6 +80,7 @@ type Changer struct{}
 func (Changer) Change(ctx context.Context, c program.Command, hide func(string) string) (string, error) {
 	var messages strings.Builder // whole, so that no secret is cut before it is hidden
 	q := tool.Query{Argv: c.Argv, Timeout: changeTime, Stdin: strings.NewReader(c.Input), Messages: &messages}
+	q.Env = append(tool.Env(), c.Env...)
 	answer, err := q.Run(ctx)
 	if err != nil && tool.FailureOf(err) != tool.Exited {
 		return "", fault.Of(err)

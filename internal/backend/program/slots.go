@@ -110,6 +110,8 @@ type Command struct {
 	Input string
 	// Secrets has the secrets as they stand in Input.
 	Secrets []string
+	// Env has further variables, as NAME=value. It is never shown, because it can have a password.
+	Env []string
 }
 
 // String returns the command in the notation of a shell, on one line.

@@ -195,8 +195,9 @@ func dataRows() []Service {
 	}, {
 		Name: "MariaDB", Package: "mariadb-server", Program: "/usr/sbin/mariadbd",
 		Unit: "mariadb.service", Aliases: []string{"mysql.service", "mysqld.service"}, Load: Restart, IsVital: true,
-		Paths:    []string{"/etc/mysql"},
-		Unloaded: []string{"/etc/mysql/debian*", "/etc/mysql/*/*client*.cnf", "/etc/mysql/conf.d/mysql.cnf", "/etc/mysql/conf.d/mysqldump.cnf"},
+		Paths: []string{"/etc/mysql"},
+		Unloaded: []string{"/etc/mysql/debian*", "/etc/mysql/*/*client*.cnf", "/etc/mysql/conf.d/mysql.cnf",
+			"/etc/mysql/conf.d/mysqldump.cnf", "/etc/mysql/root-password"},
 		Main:     []string{"/etc/mysql/my.cnf"},
 		Includes: []string{"!include", "!includedir"}, Loads: []string{"ssl"}, IncludedNames: []string{"*.cnf"},
 		Test: `mariadbd --help --verbose --datadir="$(mktemp -d)" >/dev/null`, Trial: mariadbTrial, AsUnitUser: true,
