@@ -46,6 +46,10 @@ import "list"
 	http?: =~"^http://(localhost|(25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])(\\.(25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])){3}|\\[[0-9A-Fa-f]{0,4}(:[0-9A-Fa-f]{0,4}){2,7}\\])(:([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5]))?([/?]([!-$&-~]|%[0-9A-Fa-f]{2})*)?$" | error("an http:// URL on localhost or an IP address of this host, such as http://127.0.0.1:8080/healthz; for a TLS port, use tcp")
 	// The status that http must answer with; by default any from 200 to 299.
 	status?: int & >=200 & <=599 | error("an HTTP status from 200 to 599, without quotes")
+	// A command that must exit with 0, written like that of the type command. Only a confirmed apply and a person's doctor run it.
+	run?: #Run | error("a string for /bin/sh -c, or a list of strings run without a shell; no literal secret (R11)")
+	// The user who runs the command; by default, root.
+	user?: #ExistingAccount | error("the name of a user")
 	// How long the unit may take to become healthy after a start, restart or reload; by default 30s.
 	timeout?: (=~"^([1-9][0-9]{0,3}h)?([1-9][0-9]{0,4}m)?([1-9][0-9]{0,6}s)?([1-9][0-9]{0,8}ms)?$" & !="") | error("a duration such as \"30s\" or \"5m\"")
 	// Another unit that may own the port, such as a reverse proxy or docker.service.

@@ -106,7 +106,10 @@ import "list"
 				if (x.validate & ["", ...]) != _|_ {["validate", "wrong-value", "validate: the list's first string is the program, and not empty"]},
 				if (x.state & "stopped") != _|_ if x.health != _|_ {["health", "wrong-value", "health: health together with state: stopped; leave health out"]},
 				if x.state == _|_ if x.health != _|_ {["probed", "missing-field", "health: health needs state: started; give state: started"]},
-				if x.health.tcp == _|_ if x.health.http == _|_ if x.health != _|_ {["probe", "missing-field", "health: health needs tcp or http; give tcp: a port, or http: a URL"]},
+				if x.health.tcp == _|_ if x.health.http == _|_ if x.health.run == _|_ if x.health != _|_ {["probe", "missing-field", "health: health needs tcp, http or run; give tcp: a port, http: a URL, or run: a command"]},
+				if (x.health.run & ["", ...]) != _|_ {["run", "fields", "the list's first string is the program, and not empty"]},
+				if x.health.run == _|_ if x.health.user != _|_ {["user", "missing-field", "health.user: user needs run; give run: a command"]},
+				if x.health.tcp == _|_ if x.health.http == _|_ if x.health.listener != _|_ {["listener", "missing-field", "health.listener: listener needs tcp or http; give tcp: a port, or http: a URL"]},
 				if x.health.tcp == _|_ if x.health.address != _|_ {["address", "missing-field", "health.address: address needs tcp; give tcp: a port; for http, write the address into the URL"]},
 				if x.health.http == _|_ if x.health.status != _|_ {["status", "missing-field", "health.status: status needs http; give http: a URL"]},
 				if (x.state & "started") != _|_ if (x.name & =~"^(.*@)(\\.[a-z]+)$") != _|_ {["instance", "fields", "a template cannot be started; name an instance such as name@instance.service"]},
@@ -248,7 +251,10 @@ import "list"
 				if x.seen != _|_ if x.password != _|_ {["seen", "wrong-value", "seen: seen together with password; leave seen out"]},
 			] {w},
 			if x.type == "compose" for w in [
-				if x.health.tcp == _|_ if x.health.http == _|_ if x.health != _|_ {["probe", "missing-field", "health: health needs tcp or http; give tcp: a port, or http: a URL"]},
+				if x.health.tcp == _|_ if x.health.http == _|_ if x.health.run == _|_ if x.health != _|_ {["probe", "missing-field", "health: health needs tcp, http or run; give tcp: a port, http: a URL, or run: a command"]},
+				if (x.health.run & ["", ...]) != _|_ {["run", "fields", "the list's first string is the program, and not empty"]},
+				if x.health.run == _|_ if x.health.user != _|_ {["user", "missing-field", "health.user: user needs run; give run: a command"]},
+				if x.health.tcp == _|_ if x.health.http == _|_ if x.health.listener != _|_ {["listener", "missing-field", "health.listener: listener needs tcp or http; give tcp: a port, or http: a URL"]},
 				if x.health.tcp == _|_ if x.health.address != _|_ {["address", "missing-field", "health.address: address needs tcp; give tcp: a port; for http, write the address into the URL"]},
 				if x.health.http == _|_ if x.health.status != _|_ {["status", "missing-field", "health.status: status needs http; give http: a URL"]},
 			] {w},
@@ -416,7 +422,7 @@ import "list"
 	// fails if it breaks a service that the catalog does not declare; true if left out.
 	strict?: _
 	// Which changes gyrum undoes automatically: none, those that lock you out, also those that bring a running
-	// service down, also those after which it answers its HTTP probe wrongly, or all that fail; unhealthy if left out.
+	// service down, also those after which it answers its health probe wrongly, or all that fail; unhealthy if left out.
 	undo_on?: _
 	// Whether an apply removes what gyrum created and the catalog no longer declares, unless it holds data. Otherwise only a cleanup does.
 	prune?: _
@@ -1179,7 +1185,7 @@ import "list"
 		reload_on:  "R9: a list; each element the id of a resource, such as file:/etc/app.conf"
 		masked:     "true or false, without quotes"
 		validate:   "a string for /bin/sh -c, or a list of strings run without a shell; no literal secret (R11)"
-		health:     "{tcp: PORT} or {http: \"http://127.0.0.1:PORT/PATH\"}, optionally with address, status, timeout and listener"
+		health:     "{tcp: PORT}, {http: \"http://127.0.0.1:PORT/PATH\"} or {run: COMMAND}, optionally with address, status, user, timeout and listener"
 	}
 	env: {
 		type:         "env"
@@ -1552,7 +1558,7 @@ import "list"
 		env_file:       "the path of one file without a comma, such as production.env"
 		exports:        "an absolute path below /, without .. elements or NUL"
 		config_dirs:    "a list; each element the path of a directory, such as conf"
-		health:         "{tcp: PORT} or {http: \"http://127.0.0.1:PORT/PATH\"}, optionally with address, status, timeout and listener"
+		health:         "{tcp: PORT}, {http: \"http://127.0.0.1:PORT/PATH\"} or {run: COMMAND}, optionally with address, status, user, timeout and listener"
 		undo_with_data: "true or false, without quotes"
 		state:          "up, stopped or absent"
 	}

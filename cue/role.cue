@@ -90,7 +90,7 @@ package gyrum
 	// fails if it breaks a service that the catalog does not declare; true if left out.
 	strict?: bool | error("true or false, without quotes")
 	// Which changes gyrum undoes automatically: none, those that lock you out, also those that bring a running
-	// service down, also those after which it answers its HTTP probe wrongly, or all that fail; unhealthy if left out.
+	// service down, also those after which it answers its health probe wrongly, or all that fail; unhealthy if left out.
 	undo_on?: "never" | "lockout" | "outage" | "unhealthy" | "failure" | error("never, lockout, outage, unhealthy or failure")
 	// Whether an apply removes what gyrum created and the catalog no longer declares, unless it holds data. Otherwise only a cleanup does.
 	prune?: bool | error("true or false, without quotes")

@@ -10,7 +10,7 @@ package gyrum
 	need?: [_, ...string]
 	// This field is not given. A field that has its default counts as one that is not given.
 	refuse?: string
-	// This field is a list whose first string is not empty.
+	// This field is a list whose first string is not empty. A built-in type can name a field inside a mapping, such as health.run.
 	program?: string
 	// This field is a regular expression (RE2).
 	expression?: string

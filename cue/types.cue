@@ -199,7 +199,7 @@ import (
 		// It runs when `unit_file` or a file that is an input of the unit changes. If it fails, none of them changes, and the unit keeps running.
 		validate?: #Run | error("a string for /bin/sh -c, or a list of strings run without a shell; no literal secret (R11)")
 		// A probe on this host that the running unit must pass. An apply waits for it, and a check reports a failure as drift.
-		health?: #Health | error("{tcp: PORT} or {http: \"http://127.0.0.1:PORT/PATH\"}, optionally with address, status, timeout and listener")
+		health?: #Health | error("{tcp: PORT}, {http: \"http://127.0.0.1:PORT/PATH\"} or {run: COMMAND}, optionally with address, status, user, timeout and listener")
 
 		#rules: {
 			state: {need: ["state", "enabled", "masked"], message: "state, enabled or masked is required", hint: "give state: started or stopped, enabled: true or false"}
@@ -208,7 +208,10 @@ import (
 			validate: {program: "validate", message: "the program's name is empty", hint: "name the program first, its arguments after it", brief: "the list's first string is the program, and not empty"}
 			health: {refuse: "health", when: state: "stopped", message: "health together with state: stopped", hint: "leave health out"}
 			probed: {need: ["state"], beside: "health", message: "health needs state: started", hint: "give state: started"}
-			probe: {need: ["health.tcp", "health.http"], beside: "health", message: "health needs tcp or http", hint: "give tcp: a port, or http: a URL"}
+			probe: {need: ["health.tcp", "health.http", "health.run"], beside: "health", message: "health needs tcp, http or run", hint: "give tcp: a port, http: a URL, or run: a command"}
+			run: {program: "health.run", message: "the program's name is empty", hint: "name the program first, its arguments after it", brief: "the list's first string is the program, and not empty"}
+			user: {need: ["health.run"], beside: "health.user", message: "user needs run", hint: "give run: a command"}
+			listener: {need: ["health.tcp", "health.http"], beside: "health.listener", message: "listener needs tcp or http", hint: "give tcp: a port, or http: a URL"}
 			address: {need: ["health.tcp"], beside: "health.address", message: "address needs tcp", hint: "give tcp: a port; for http, write the address into the URL"}
 			status: {need: ["health.http"], beside: "health.status", message: "status needs http", hint: "give http: a URL"}
 			instance: {
@@ -1100,14 +1103,17 @@ import (
 		// Mounted directories with configuration, relative to `path` or absolute. When an apply changes something in one, the containers that mount it restart.
 		config_dirs?: [...=~"^[^\\x00-\\x1f]+$" | error("the path of a directory, such as conf")]
 		// A probe on this host that the project must pass. An apply waits for it, and a check reports a failure as drift.
-		health?: #Health | error("{tcp: PORT} or {http: \"http://127.0.0.1:PORT/PATH\"}, optionally with address, status, timeout and listener")
+		health?: #Health | error("{tcp: PORT}, {http: \"http://127.0.0.1:PORT/PATH\"} or {run: COMMAND}, optionally with address, status, user, timeout and listener")
 		// With true, `undo_on` may restore the old version of a service that has a writable volume or mount.
 		undo_with_data?: bool | error("true or false, without quotes")
 		// With `stopped`, the containers stay but do not run. With `absent`, they are removed. Volumes and images always stay.
 		state: *"up" | "stopped" | "absent" | error("up, stopped or absent")
 
 		#rules: {
-			probe: {need: ["health.tcp", "health.http"], beside: "health", message: "health needs tcp or http", hint: "give tcp: a port, or http: a URL"}
+			probe: {need: ["health.tcp", "health.http", "health.run"], beside: "health", message: "health needs tcp, http or run", hint: "give tcp: a port, http: a URL, or run: a command"}
+			run: {program: "health.run", message: "the program's name is empty", hint: "name the program first, its arguments after it", brief: "the list's first string is the program, and not empty"}
+			user: {need: ["health.run"], beside: "health.user", message: "user needs run", hint: "give run: a command"}
+			listener: {need: ["health.tcp", "health.http"], beside: "health.listener", message: "listener needs tcp or http", hint: "give tcp: a port, or http: a URL"}
 			address: {need: ["health.tcp"], beside: "health.address", message: "address needs tcp", hint: "give tcp: a port; for http, write the address into the URL"}
 			status: {need: ["health.http"], beside: "health.status", message: "status needs http", hint: "give http: a URL"}
 		}

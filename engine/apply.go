@@ -22,6 +22,8 @@ type ApplyOptions struct {
 	// KeepsLastWayIn blocks the removal of keys and sudo rules without which no administrator could
 	// log in.
 	KeepsLastWayIn bool
+	// RunsHealthCommands is set if a person has confirmed the apply.
+	RunsHealthCommands bool
 	apply.Settings
 }
 
@@ -55,13 +57,13 @@ func (e *Engine) Apply(ctx context.Context, o ApplyOptions) (*apply.Result, erro
 	if o.KeepsLastWayIn {
 		options.LocksOut = e.Judge().IsLockedOutAfter
 	}
-	e.addSteps(ctx, options)
+	e.addSteps(ctx, options, o.RunsHealthCommands)
 	if e.patch != nil {
 		return e.applyPatch(ctx, options)
 	}
 	result, err := apply.Run(host.WithSelection(ctx, options.Selection.Keeper()), options)
 	if err == nil && result.After != nil && writer != nil {
-		result.After.Passed = writer.PassedTests()
+		result.After.Passed = append(writer.PassedTests(), result.After.Passed...)
 	}
 	if err == nil && result.After != nil && e.config.Image {
 		result.Err = errors.Join(result.Err, e.validateImage(ctx, options.Selection))

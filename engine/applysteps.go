@@ -11,8 +11,10 @@ import (
 
 // addSteps lists, in their order, the steps that accompany the actions of an apply. A step that does not concern this apply does nothing.
 // All of them run while the host is locked. The caller's Ended follows the last one.
-func (e *Engine) addSteps(ctx context.Context, o *apply.Options) {
-	verdict := e.Judge().Follow(o)
+func (e *Engine) addSteps(ctx context.Context, o *apply.Options, runsHealthCommands bool) {
+	judge := e.Judge()
+	judge.RunsCommands = runsHealthCommands
+	verdict := judge.Follow(o)
 	keeper := e.newBaselineKeeper(o)
 	callers := o.Begun
 	work := context.WithoutCancel(ctx)

@@ -134,6 +134,7 @@ func (r *run) execute(ctx context.Context, e *engine.Engine) error {
 	o.Origin = r.Origin
 	o.HashConfirmed = r.HashConfirmed
 	o.KeepsLastWayIn = r.guardsAdministrators()
+	o.RunsHealthCommands = r.runsHealthCommands()
 	if r.KeepDays > 0 {
 		o.Keep = journal.Retention{MaxAge: time.Duration(r.KeepDays) * Day, AtLeast: r.KeepRuns}
 	}

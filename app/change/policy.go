@@ -78,5 +78,12 @@ func settingOf(dir string) (UndoOn, error) {
 	return UndoOn(c.UndoOn()), nil
 }
 
+// runsHealthCommands reports whether the request is an apply that a person has started or approved.
+// Timers, the agent, a bootstrap and rehearsals run gyrum in a unit without an approval.
+func (r *run) runsHealthCommands() bool {
+	isUnattended := r.Confirmer.Via == "timer" || r.Confirmer.Via == "unit" && r.Confirmer.Approval == ""
+	return r.Kind == Apply && !isUnattended
+}
+
 // asks reports whether a person confirms the plan.
 func (r *run) asks() bool { return r.Ask != nil && r.ConfirmPlan == "" && !r.AutoConfirm }

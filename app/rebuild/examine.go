@@ -15,6 +15,7 @@ import (
 	"gyrum.ai/app/discover"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/doctor"
+	"gyrum.ai/engine/host"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/record/verdict"
 )
@@ -87,7 +88,10 @@ func Examine(ctx context.Context, plugins fs.FS, in io.Reader, out io.Writer) er
 		<-settled
 		probes = e.Judge().ProbeUnits(ctx, true)
 		x.ProbeTime = time.Since(begin)
-		x.HasProbes = slices.ContainsFunc(e.Target().Resources, func(r drift.Resource) bool { return r.Field("health") != nil })
+		x.HasProbes = slices.ContainsFunc(e.Target().Resources, func(r drift.Resource) bool {
+			probe, _ := host.HealthOf(&r) // the apply has reported an error
+			return probe != nil
+		})
 		if x.Check, err = e.Check(ctx, engine.CheckOptions{Selection: q.Selection.Plan()}); err != nil {
 			return err
 		}

@@ -51,10 +51,10 @@ With --keep-edits, or the answer keep, the plan leaves out what only the host ha
 unless the catalog removes or revokes it. If both have changed a resource, nothing is applied.
 
 apply undoes a change, and exits 1, if it has brought down a running service, or if the service
-now fails its HTTP probe with 404, or a 5xx status other than 503. If that undo would be
-incomplete, downgrade a package or restore revoked access, it prints the reason and the command
-instead. undo_on in catalog.yaml, or --undo-on, makes it undo less, or with failure, every failed
-apply as far as possible.
+now fails its probe's command, or its HTTP probe with 404 or a 5xx status other than 503. If that
+undo would be incomplete, downgrade a package or restore revoked access, it prints the reason and
+the command instead. undo_on in catalog.yaml, or --undo-on, makes it undo less, or with failure,
+every failed apply as far as possible.
 
 Exit codes: 0 converged, 1 an action failed or was blocked, 2 not converged or a problem
 remains, 3 not confirmed, 4 another apply is running.`,

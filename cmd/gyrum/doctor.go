@@ -26,6 +26,7 @@ const doctorFindings = `  - failed or crash-looping units, and declared services
   - containers that have failed, loop or are unhealthy, and declared projects that are not up
   - jobs of declared timers that have failed, hang, are disabled or wait for you
   - ports on which a service no longer listens
+  - services that fail their health probe; a probe's command is run only at a terminal
   - secrets that cannot be read
   - the problems that a check finds, such as a deleted key that still works (as root)
   - certificates that expire soon, also if only a running service still has them
@@ -72,6 +73,7 @@ func newDoctorCmd(p *program) *cobra.Command {
 		},
 	}
 	cmd.Flags().BoolVar(&backups, "backups", false, backupsUsage)
+	cmd.Flags().Bool(runProbesFlag, false, runProbesUsage)
 	return cmd
 }
 
@@ -84,6 +86,7 @@ func (p *program) examine(cmd *cobra.Command) []doctor.Finding {
 		if err == nil {
 			defer e.Close()
 			found := withContainerLogs(cmd.Context(), e, e.Examine(cmd.Context()))
+			found = p.withHealthCommands(cmd, e, found)
 			return withProblems(found, checkForProblems(cmd.Context(), p.config()))
 		}
 	}

@@ -58,6 +58,7 @@ func (r sshRelay) command(p *program, f *sshFlags) *cobra.Command {
 	}
 	if r.name == "doctor" {
 		cmd.Flags().Bool("backups", false, backupsUsage)
+		cmd.Flags().Bool(runProbesFlag, false, runProbesUsage)
 	}
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		words := strings.Join(args, " ")
@@ -65,8 +66,12 @@ func (r sshRelay) command(p *program, f *sshFlags) *cobra.Command {
 			words = filter.Exact(words)
 		}
 		f.Release = onFresh.release
+		flags := append(onFresh.arguments(), forwarded(cmd, "diff", "backups")...)
+		if r.name == "doctor" && p.runsProbes(cmd, true) {
+			flags = append(flags, "--"+runProbesFlag)
+		}
 		return f.control(cmd, p, func(c *controller.Controller) error {
-			return c.Relay(r.name, words, sel.Selection, append(onFresh.arguments(), forwarded(cmd, "diff", "backups")...)...)
+			return c.Relay(r.name, words, sel.Selection, flags...)
 		})
 	}
 	if r.name == "rehearse" {

@@ -143,7 +143,7 @@ func (r *run) compare(m *member, now *plan.Step, ours bool) {
 	case d.Severity == drift.SeverityError:
 		m.finish(drift.Blocked, d.Reason.Text)
 	case d.Verb == drift.Noop:
-		m.finish(drift.Skipped, "not necessary any more: "+d.Reason.Text)
+		m.finish(drift.Skipped, outcome.NeedlessBut(d.Reason.Text))
 	case r.unconfirmedDiscards(now) != "":
 		m.finish(drift.Blocked, "it would discard what the confirmed plan did not name ("+r.unconfirmedDiscards(now)+"); check again and confirm the new plan")
 	case r.missing(s, d) != nil:

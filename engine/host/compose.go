@@ -129,6 +129,12 @@ type Prober interface {
 }
 
 func (r liveReader) Probe(ctx context.Context, res *drift.Resource, wait bool) (string, error) {
+	if !wait { // the action that waits ends that record
+		if why, err := r.recordedFailure(res); why != "" || err != nil {
+			return why, err
+		}
+	}
+
 	h, err := HealthOf(res)
 	if h == nil || r.cfg.Prober == nil {
 		return "", err

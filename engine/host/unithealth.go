@@ -8,8 +8,11 @@ import (
 	"time"
 
 	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/manifest/declares"
 	"gyrum.ai/internal/system/livestate"
 )
+
+const defaultHealthTimeout = "30s"
 
 // UnitHealth is the health probe of a unit. At least one of TCP and HTTP is set.
 type UnitHealth struct {
@@ -25,7 +28,8 @@ type UnitHealth struct {
 	Timeout time.Duration
 }
 
-// HealthOf returns the probe that a resource declares, or nil.
+// HealthOf returns the network probe that a resource declares, or nil. A health command is no part
+// of it, because every check runs this probe.
 func HealthOf(res *drift.Resource) (*UnitHealth, error) {
 	isProbed := res.Traits().OwnsA(drift.Unit) || livestate.IsProject(res)
 	if !isProbed || res.Field("health") == nil {
@@ -36,10 +40,14 @@ func HealthOf(res *drift.Resource) (*UnitHealth, error) {
 		Status                           int
 		HTTP, Address, Listener, Timeout string
 	}
-	if err := json.Unmarshal(res.Field("health"), &d); err != nil || d.TCP == 0 && d.HTTP == "" {
-		return nil, misusef("%s: health needs a port in tcp or a URL in http", res.ID)
+	err := json.Unmarshal(res.Field("health"), &d)
+	if err != nil || d.TCP == 0 && d.HTTP == "" {
+		if declares.HealthCommand(res) != nil {
+			return nil, nil
+		}
+		return nil, misusef("%s: health needs a port in tcp, a URL in http or a command in run", res.ID)
 	}
-	timeout, err := time.ParseDuration(cmp.Or(d.Timeout, "30s"))
+	timeout, err := time.ParseDuration(cmp.Or(d.Timeout, defaultHealthTimeout))
 	if err != nil {
 		return nil, misusef("%s: health.timeout: %w", res.ID, err)
 	}

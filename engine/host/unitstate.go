@@ -97,6 +97,9 @@ func (r *Reader) unit(ctx context.Context, q unitRequest) (unitReply, error) {
 	if err == nil {
 		r.addImplied(ctx, res, &s)
 	}
+	if err == nil && s.Unhealthy == "" && s.ActiveState == "active" {
+		s.Unhealthy, err = r.recordedFailure(res)
+	}
 	declared := func(name string) bool { return r.resources[res.Type+":"+name] != nil }
 	s.UndeclaredTriggers = slices.DeleteFunc(slices.Clone(s.TriggeredBy), declared)
 	s.PartsDown = slices.DeleteFunc(s.PartsDown, func(name string) bool {

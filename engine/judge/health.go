@@ -10,6 +10,7 @@ import (
 	"gyrum.ai/engine/host"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/effect/unitlog"
+	"gyrum.ai/internal/manifest/declares"
 	"gyrum.ai/internal/record/verdict"
 	"gyrum.ai/internal/system/livestate"
 	"gyrum.ai/internal/util/tool"
@@ -17,6 +18,7 @@ import (
 
 // ProbeUnits returns a finding for each unit that declares health and is not healthy, unless the catalog ignores it. With wait, each
 // unit has its timeout to become healthy, as it needs after a restart or a reboot. It returns nothing for a tape.
+// It runs no health command, and only reports one that has failed in an apply.
 func (h Host) ProbeUnits(ctx context.Context, wait bool) []doctor.Finding {
 	if h.IsTape {
 		return nil
@@ -26,7 +28,8 @@ func (h Host) ProbeUnits(ctx context.Context, wait bool) []doctor.Finding {
 	for i := range h.Resources {
 		res, end := &h.Resources[i], time.Now()
 		probe, err := host.HealthOf(res) // probeUnit reports the error
-		if probe == nil && err == nil || !keeps(*res) || livestate.IsProject(res) && res.Text("state") != "up" {
+		hasProbe := probe != nil || err != nil || declares.HealthCommand(res) != nil
+		if !hasProbe || !keeps(*res) || livestate.IsProject(res) && res.Text("state") != "up" {
 			continue
 		}
 		if wait && probe != nil {
@@ -47,12 +50,17 @@ func (h Host) probeUnit(ctx context.Context, res *drift.Resource, end time.Time)
 	if why == "" {
 		return nil
 	}
+	return []doctor.Finding{h.failsProbe(ctx, res, why)}
+}
+
+// failsProbe returns the finding about a unit or a project, with the lines that say why it fails.
+func (h Host) failsProbe(ctx context.Context, res *drift.Resource, why ...string) doctor.Finding {
 	if livestate.IsProject(res) {
-		return []doctor.Finding{{Kind: verdict.Probe, Subject: res.ID, What: res.ID + doctor.FailsProbe, Details: []string{why},
-			Next: "docker compose --project-directory " + tool.ShellQuote(res.Text("path")) + " logs"}}
+		return doctor.Finding{Kind: verdict.Probe, Subject: res.ID, What: res.ID + doctor.FailsProbe, Details: why,
+			Next: "docker compose --project-directory " + tool.ShellQuote(res.Text("path")) + " logs"}
 	}
 	_, name := res.Owned()
 	log := unitlog.Latest(ctx, name, func(text string) string { return h.Reader.Hide(ctx, text) })
-	return []doctor.Finding{{Kind: verdict.Probe, Subject: name, What: name + doctor.FailsProbe,
-		Details: append([]string{why}, log...), Next: "journalctl -u " + tool.ShellQuote(name)}}
+	return doctor.Finding{Kind: verdict.Probe, Subject: name, What: name + doctor.FailsProbe,
+		Details: slices.Concat(why, log), Next: "journalctl -u " + tool.ShellQuote(name)}
 }

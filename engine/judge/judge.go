@@ -28,6 +28,8 @@ type Host struct {
 	IsPatch  bool
 	IsImage  bool
 	IsTape   bool
+	// RunsCommands lets a Run execute the health commands of its plan.
+	RunsCommands bool
 
 	// LogError takes the errors that must not keep a host from being repaired, and nil.
 	LogError func(error)

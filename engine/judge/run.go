@@ -23,6 +23,8 @@ type Run struct {
 	containersBefore containers.Examination
 	// passing has the HTTP probes that have passed before the first action, by resource.
 	passing map[string]host.UnitHealth
+	// commands are the health commands of the confirmed plan.
+	commands []healthCommand
 	// hasSettled is set once the projects had their time to settle.
 	hasSettled bool
 	// processed has the items that have a result, and failed the resources whose action has failed.
@@ -49,6 +51,7 @@ func (j *Run) record(it drift.Item) {
 	j.processed = append(j.processed, it)
 	if it.Action.Verb == drift.Start && it.WasBegun() {
 		j.change.Started = append(j.change.Started, it.Resource.ID)
+		j.host.forgetFailedCommand(it.Resource.ID)
 	}
 	switch it.Result.Status {
 	case drift.Applied:
@@ -62,6 +65,7 @@ func (j *Run) record(it drift.Item) {
 func (j *Run) ObserveBefore(ctx context.Context, plan *drift.Report) {
 	if j.host.hasVerdict() {
 		j.passing = j.host.passingProbes(ctx, plan)
+		j.commands = j.host.commandsBefore(ctx, plan)
 		j.containersBefore = j.host.Containers().Examine(ctx)
 		j.before = new(j.host.unitSnapshot(ctx).WithContainers(j.containersBefore.Snapshot()).With(drift.Findings(plan.Items)))
 	}
@@ -74,8 +78,8 @@ func (j *Run) LetProjectsSettle(ctx context.Context) {
 	}
 }
 
-// Compare adds the verdict to the last report. It returns an error if the verdict fails the apply. Only the watch of containers ends with
-// the context, because it can take minutes.
+// Compare adds the verdict to the last report. It returns an error if the verdict fails the apply. Only the watch of containers and
+// the health commands end with the context, because they can take minutes.
 func (j *Run) Compare(ctx context.Context, after *drift.Report) error {
 	if j.before == nil {
 		return nil
@@ -83,7 +87,8 @@ func (j *Run) Compare(ctx context.Context, after *drift.Report) error {
 	h := j.host
 	began := time.Now()
 	watched := h.Containers().ExamineAfter(ctx, j.containersBefore, j.change.Resources)
-	if len(watched.Services) > 0 { // the watch is a part of the apply
+	commands := j.commandsAfter(ctx)
+	if len(watched.Services)+len(commands) > 0 { // the watch is a part of the apply
 		after.FinishedAt = after.FinishedAt.Add(time.Since(began).Truncate(time.Millisecond))
 	}
 	ctx = context.WithoutCancel(ctx)
@@ -94,7 +99,7 @@ func (j *Run) Compare(ctx context.Context, after *drift.Report) error {
 			after.Verdict.Outages = append(after.Verdict.Outages, service)
 		}
 	}
-	for _, service := range j.wronglyAnswering(ctx, watched) {
+	for _, service := range slices.Concat(j.wronglyAnswering(ctx, watched), h.brokenBy(commands, watched)) {
 		if !slices.Contains(after.Verdict.Outages, service) {
 			after.Verdict.Outages = append(after.Verdict.Outages, service)
 		}
@@ -107,6 +112,9 @@ func (j *Run) Compare(ctx context.Context, after *drift.Report) error {
 		if verdict.IsContainer(f.Subject) {
 			f.Log = h.UnitLog(ctx, f.Subject)
 		}
+	}
+	if err := h.reportCommands(ctx, commands, after); err != nil {
+		return err
 	}
 	for _, f := range broken {
 		if f.Resource != "" || h.IsStrict {

@@ -47,7 +47,7 @@ func (h Host) passingProbes(ctx context.Context, plan *drift.Report) map[string]
 }
 
 // wronglyAnswering returns the services that have passed their probe before the change, and whose
-// action has ended with a wrong answer to it. A project stands for its containers.
+// action has ended with a wrong answer to it.
 func (j *Run) wronglyAnswering(ctx context.Context, watched containers.Examination) (services []string) {
 	for _, id := range j.failed {
 		probe, hasPassed := j.passing[id]
@@ -55,18 +55,22 @@ func (j *Run) wronglyAnswering(ctx context.Context, watched containers.Examinati
 			continue
 		}
 		status, isWrong := errors.AsType[health.WrongStatus](j.host.Machine.Reading().Prober.Probe(ctx, probe, nil))
-		if !isWrong || !showsOutage(status.Got) {
-			continue
+		if isWrong && showsOutage(status.Got) {
+			services = append(services, j.host.servicesOf(id, watched)...)
 		}
+	}
+	return services
+}
 
-		r, _ := j.host.Resource(id)
-		if kind, name := r.Owned(); kind == drift.Unit {
-			services = append(services, name)
-		}
-		for _, s := range watched.Services {
-			if s.Project.Resource == id {
-				services = append(services, s.Subject)
-			}
+// servicesOf returns the unit of a resource, or the containers of its project.
+func (h Host) servicesOf(id string, watched containers.Examination) (services []string) {
+	r, _ := h.Resource(id)
+	if kind, name := r.Owned(); kind == drift.Unit {
+		services = append(services, name)
+	}
+	for _, s := range watched.Services {
+		if s.Project.Resource == id {
+			services = append(services, s.Subject)
 		}
 	}
 	return services

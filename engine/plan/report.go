@@ -7,6 +7,8 @@ import (
 
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/manifest/declares"
+	"gyrum.ai/internal/util/tool"
 )
 
 // report returns the drift report of a plan.
@@ -60,6 +62,9 @@ func (p *Plan) Items(steps []*Step) []drift.Item {
 		it.Pruned = s.Resource.Pruned
 		if it.Pruned != "" && s.Acts() {
 			it.Reason.Text, it.Origin = "pruned, because catalog.yaml has prune: true", drift.OriginDropped
+		}
+		if argv := declares.HealthCommand(&s.Resource); argv != nil && it.Action.Verb == drift.Start {
+			it.Note = JoinNotes(it.Note, "health command: "+tool.ShellWords(argv))
 		}
 		for _, cut := range interrupted[it.Resource.ID] {
 			it.Note = JoinNotes(it.Note, fmt.Sprintf("run %s was interrupted during %s here, and its outcome is unknown", cut.RunID, cut.Verb))

@@ -126,7 +126,8 @@ func (p *Pruner) ForgetFailures(ctx context.Context, ids []string) {
 // awaitListener keeps an old service from taking its address from a successor that starts slowly.
 func (p *Pruner) awaitListener(ctx context.Context, it drift.Item, old switched) {
 	r := p.Resource.OfItem(it)
-	mayBeStarting := path.Ext(unitOf(it)) == ".service" && r.Field("health") == nil
+	probe, _ := host.HealthOf(&r) // the plan has reported an error
+	mayBeStarting := path.Ext(unitOf(it)) == ".service" && probe == nil
 	for mayBeStarting && len(old.addresses) > 0 && ctx.Err() == nil {
 		_, isWorker := p.listenersOf(it)
 		if !isWorker || old.isTaken(p.sockets().Listeners()) {

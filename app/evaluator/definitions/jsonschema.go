@@ -303,7 +303,13 @@ func spanning(r Rule, def Alt) object {
 		}
 	case r.Program != "":
 		first := object{{"type", "string"}, {"minLength", 1}, {"errorMessage", r.told()}}
-		return object{{"if", is(r.Program, member{"type", "array"})}, {"then", is(r.Program, member{"items", []any{first}})}}
+		has := func(m member) object {
+			if outer, inner, nested := strings.Cut(r.Program, "."); nested {
+				return is(outer, is(inner, m)...)
+			}
+			return is(r.Program, m)
+		}
+		return object{{"if", has(member{"type", "array"})}, {"then", has(member{"items", []any{first}})}}
 	case r.Expression+string(r.Matching) != "":
 		return nil
 	case r.If != "" && def.field(r.Refuse).Default != nil && len(def.field(r.If).Alts[0].Enum) > 0:

@@ -98,8 +98,9 @@ func checkRules(rules []Rule, def Alt) error {
 		}
 		for _, name := range append(slices.Clone(r.Need), r.Refuse, r.Program, r.Expression, r.Beside, r.If) {
 			within := def
-			outer, _, _ := strings.Cut(r.Beside, ".")
-			if inner, nested := strings.CutPrefix(name, outer+"."); nested && r.Need != nil && def.field(outer) != nil {
+			outer, _, _ := strings.Cut(cmp.Or(r.Beside, r.Program), ".")
+			mayNest := r.Need != nil || r.Program != ""
+			if inner, nested := strings.CutPrefix(name, outer+"."); nested && mayNest && def.field(outer) != nil {
 				within, name = def.field(outer).Alts[0], inner
 			}
 			if name != "" && within.field(name) == nil {

@@ -32,7 +32,7 @@ func (c *Controller) Relay(command, words string, sel change.Selection, args ...
 			h.target.Types = noModules
 		}
 		// A full disk has no room for more modules than a check has brought. --backups asks every type for its list.
-		if command == "doctor" && len(args) == 0 {
+		if command == "doctor" && !slices.Contains(args, "--backups=true") {
 			h.target.Types = h.checkedTypes()
 		}
 		switch r := c.request(h, append([]string{command}, args...)...); command {

@@ -85,9 +85,12 @@ func serviceChange(it drift.Item) string {
 	return "started"
 }
 
+// declaresHealth reports whether an item has a probe that its action waits for. A health command is
+// among the passed tests, if it was run.
 func declaresHealth(it drift.Item) bool {
 	var declared struct{ Health map[string]json.RawMessage }
-	return json.Unmarshal(it.Declared, &declared) == nil && len(declared.Health) > 0
+	_ = json.Unmarshal(it.Declared, &declared) // an item need not have it
+	return declared.Health["tcp"] != nil || declared.Health["http"] != nil
 }
 
 // CanUndo reports whether some executed items may have changed anything that an undo restores. Commands and successful restarts leave

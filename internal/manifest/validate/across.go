@@ -39,7 +39,11 @@ func (c *Checker) Across(n *document.Node, t *schema.Type, at string) {
 		case r.Refuse != "":
 			f.refuse(r)
 		case r.Program != "":
-			if first := f.n.List(r.Program); len(first) > 0 && first[0].Kind == schema.String && first[0].Text == "" {
+			within, name := f.n, r.Program
+			if outer, inner, nested := strings.Cut(name, "."); nested {
+				within, name = f.n.Get(outer), inner
+			}
+			if first := within.List(name); len(first) > 0 && first[0].Kind == schema.String && first[0].Text == "" {
 				f.Checker.At(first[0], document.RuleValue, f.at+"."+r.Program+"[0]", r.Message, r.Hint)
 			}
 		case r.Expression != "":

@@ -5,13 +5,20 @@ package outcome
 import "strings"
 
 // Needless is the error of an action that earlier ones have made unnecessary.
-const Needless = "not necessary any more: it is as declared"
+const Needless = needless + "it is as declared"
 
 const (
+	needless   = "not necessary any more: "
 	notChanged = "not changed"
 	refused    = notChanged + ": "
 	heldBack   = "held back: "
 )
+
+// NeedlessBut is Needless for a resource that still has a warning.
+func NeedlessBut(warning string) string { return needless + warning }
+
+// IsNeedless reports whether an error is Needless, or comes from NeedlessBut.
+func IsNeedless(text string) bool { return strings.HasPrefix(text, needless) }
 
 // NotChanged returns the error of an action that has failed before it had any effect.
 func NotChanged(clause string) string { return notChanged + ", " + clause }

@@ -25,6 +25,8 @@ var (
 		Remedy: "run systemctl daemon-reload and remove it"})
 	DueLoads = declare(File{Name: "loads-due.json", Format: 1, CheckedBeforeApply: true, MustBeIntact: true,
 		Remedy: "remove it, and reload the services whose files the last applies changed"})
+	FailedProbes = declare(File{Name: "probes-failed.json", Format: 1, CheckedBeforeApply: true, MustBeIntact: true,
+		Remedy: "remove it, and run gyrum doctor"})
 	DueValidation = declare(File{Name: "validation-due.json", Format: 1, CheckedBeforeApply: true, MustBeIntact: true,
 		Remedy: "remove it"})
 )

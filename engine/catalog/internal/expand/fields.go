@@ -83,7 +83,7 @@ func (c *compiler) templateField(t *schema.Type, n *document.Node, at string) st
 func (c *compiler) expr(e expr, resource string) *expr {
 	n := e.node
 	add := func(child expr) {
-		child.secrets, child.command, child.lead = e.secrets, e.command, e.lead
+		child.secrets, child.command, child.lead = e.secrets, e.command || child.shell, e.lead
 		compiled := c.expr(child, resource)
 		e.children, e.dynamic = append(e.children, compiled), e.dynamic || compiled.dynamic
 	}
@@ -105,7 +105,9 @@ func (c *compiler) expr(e expr, resource string) *expr {
 		if p := Placeholder(f.Name); p != "" {
 			c.Add(f.Line, f.Column, document.RuleValue, resource+e.at, "a key cannot have a placeholder", "take the whole mapping from a value; "+toCUE)
 		}
-		add(expr{node: f.Value, at: schema.Join(e.at, f.Name), def: fieldOf(alt, f.Name)})
+		child := expr{node: f.Value, at: schema.Join(e.at, f.Name), def: fieldOf(alt, f.Name)}
+		child.shell = child.at == healthCommand
+		add(child)
 	}
 	if n.Kind == schema.String {
 		c.text(&e, resource+e.at)

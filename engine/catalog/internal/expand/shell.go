@@ -15,6 +15,8 @@ import (
 const (
 	// commandFlag begins an argument of su that has the script in it.
 	commandFlag = "--command="
+	// healthCommand is the path of the only shell command inside a mapping.
+	healthCommand = ".health.run"
 	// lookBack is how many words or placeholders before a placeholder are examined. It keeps a long command linear.
 	lookBack = 16
 )
