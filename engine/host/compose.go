@@ -6,6 +6,7 @@ import (
 
 	"gyrum.ai/internal/backend/compose"
 	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/effect/failedprobes"
 	"gyrum.ai/internal/effect/readers"
 	"gyrum.ai/internal/manifest/declares"
 	"gyrum.ai/internal/record/fault"
@@ -130,7 +131,7 @@ type Prober interface {
 
 func (r liveReader) Probe(ctx context.Context, res *drift.Resource, wait bool) (string, error) {
 	if !wait { // the action that waits ends that record
-		if why, err := r.recordedFailure(res); why != "" || err != nil {
+		if why, err := failedprobes.Why(r.own, r.cfg.StateDir, res); why != "" || err != nil {
 			return why, err
 		}
 	}

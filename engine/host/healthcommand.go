@@ -8,9 +8,8 @@ import (
 	"time"
 
 	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/effect/failedprobes"
 	"gyrum.ai/internal/manifest/declares"
-	"gyrum.ai/internal/record/fault"
-	"gyrum.ai/internal/record/state"
 	"gyrum.ai/internal/util/canonical"
 )
 
@@ -96,48 +95,7 @@ func lastLines(o CommandOutput) []string {
 	return lines[max(0, len(lines)-healthOutputLines):]
 }
 
-// failedProbes lists the resources whose health command has failed since an apply last started
-// them. Its file exists only while there is one.
-type failedProbes struct {
-	Resources []string `json:"resources"`
-}
-
-func (r *Reader) failedProbes() (failed failedProbes, err error) {
-	if !state.FailedProbes.Exists(r.own, r.cfg.StateDir) {
-		return failed, nil
-	}
-	_, err = state.FailedProbes.Read(r.own, r.cfg.StateDir, &failed)
-	if err != nil && fault.Of(err).Code == fault.PermissionDenied {
-		err = nil // only root can read the record
-	}
-	return failed, err
-}
-
-// recordedFailure returns why a resource counts as unhealthy without a run of its command, or "".
-// Otherwise a repeated apply would find nothing to do, and go on to the next host.
-func (r *Reader) recordedFailure(res *drift.Resource) (string, error) {
-	if declares.HealthCommand(res) == nil {
-		return "", nil
-	}
-	failed, err := r.failedProbes()
-	if !slices.Contains(failed.Resources, res.ID) {
-		return "", err
-	}
-	return "its command failed in an earlier apply, and the next apply runs it again", nil
-}
-
 // RecordHealthCommand records whether the health command of a resource counts as failed.
 func (w *Writer) RecordHealthCommand(id string, hasFailed bool) error {
-	failed, err := w.r.failedProbes()
-	switch {
-	case err != nil || slices.Contains(failed.Resources, id) == hasFailed:
-		return err
-	case hasFailed:
-		failed.Resources = append(failed.Resources, id)
-	case len(failed.Resources) == 1:
-		return state.FailedProbes.Remove(w.own, w.r.cfg.StateDir)
-	default:
-		failed.Resources = slices.DeleteFunc(failed.Resources, func(other string) bool { return other == id })
-	}
-	return state.FailedProbes.WriteWith(w.own, w.r.cfg.StateDir, failed, canonical.Marshal)
+	return failedprobes.Set(w.own, w.r.cfg.StateDir, id, hasFailed)
 }

@@ -15,6 +15,7 @@ import (
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/effect/overrides"
 	"gyrum.ai/internal/effect/readers"
+	"gyrum.ai/internal/effect/serverlogin"
 	"gyrum.ai/internal/effect/sshd"
 	"gyrum.ai/internal/history/withheld"
 	"gyrum.ai/internal/record/fault"
@@ -100,18 +101,17 @@ type Reader struct {
 	known      *secret.Known
 	formerOnce sync.Once
 	withheld   *withheld.Secrets
+	passwords  *serverlogin.Passwords
 	// lineTexts has files in which resources manage lines.
-	lineTexts texts
-	listings  listings
-	answers   answers
-	// firstLogins has what the files with the passwords of servers held at first, by path.
-	firstLogins sync.Map
-	projects    compose.Cache
-	managed     managedPaths
-	containers  overrides.Containers
-	logged      inputLogCache
-	sshd        *sshd.Server
-	readers     *readers.Survey
+	lineTexts  texts
+	listings   listings
+	answers    answers
+	projects   compose.Cache
+	managed    managedPaths
+	containers overrides.Containers
+	logged     inputLogCache
+	sshd       *sshd.Server
+	readers    *readers.Survey
 	// made and ignored are those of Spare.
 	made    func() []string
 	ignored func(p string, folder bool) bool
@@ -142,6 +142,7 @@ func NewReader(cfg ReadConfig, resources []drift.Resource) *Reader {
 	}
 	r.cfg.Secrets = watched{cfg.Secrets, r}
 	r.withheld = withheld.New(liveReader{r}, cfg.SecretDigests, r.known)
+	r.passwords = serverlogin.New(liveReader{r}, r.known)
 	r.sshd = newSSHD(r)
 	r.readers = newSurvey(r)
 	for i := range resources {

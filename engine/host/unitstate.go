@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/effect/failedprobes"
 	"gyrum.ai/internal/effect/unitlog"
 	"gyrum.ai/internal/manifest/declares"
 	"gyrum.ai/internal/record/fault"
@@ -98,7 +99,7 @@ func (r *Reader) unit(ctx context.Context, q unitRequest) (unitReply, error) {
 		r.addImplied(ctx, res, &s)
 	}
 	if err == nil && s.Unhealthy == "" && s.ActiveState == "active" {
-		s.Unhealthy, err = r.recordedFailure(res)
+		s.Unhealthy, err = failedprobes.Why(r.own, r.cfg.StateDir, res)
 	}
 	declared := func(name string) bool { return r.resources[res.Type+":"+name] != nil }
 	s.UndeclaredTriggers = slices.DeleteFunc(slices.Clone(s.TriggeredBy), declared)
