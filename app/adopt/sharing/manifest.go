@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"fmt"
 	"io/fs"
-	"slices"
 	"strings"
 
 	"gyrum.ai/engine/catalog"
@@ -17,7 +16,6 @@ const mark = "# adopt:shared The values and templates follow from what differs b
 
 var (
 	marked      = lazy.Regexp(`(?m)^# adopt:shared\b`)
-	valuesField = lazy.Regexp(`(?m)^values:`)
 	commentLine = lazy.Regexp(`(?m)^[ \t]*(#.*?)\r?$`)
 	// ownSyntax matches all that this package writes. Its groups have the name of a value.
 	ownSyntax = lazy.Regexp(`\$\{value:(\w+)\}`, `\{\{\.values\.(\w+)\}\}`, `\$\{host:name\}`, `\{\{\.host\.name\}\}`)
@@ -94,20 +92,6 @@ func mentioned(text []byte) (names []string) {
 		}
 	}
 	return names
-}
-
-// withMark returns a manifest in which the mark stands above the values.
-func withMark(raw []byte) []byte {
-	at := valuesField().FindIndex(raw)
-	if at == nil || IsShared(raw) {
-		return raw
-	}
-
-	line := mark
-	if bytes.Contains(raw, []byte("\r\n")) {
-		line = strings.Replace(mark, "\n", "\r\n", 1)
-	}
-	return slices.Concat(raw[:at[0]], []byte(line), raw[at[0]:])
 }
 
 // files returns the paths of a role's manifest and of all files in its directory.

@@ -146,6 +146,16 @@ func TestRolesThatStayApart(t *testing.T) {
 	}
 }
 
+func TestARoleWithOnlyNamesGetsItsFirstValueLater(t *testing.T) {
+	f := newFixture(t)
+	f.adopt("web-1", server, site(8081, "a\n"))
+	f.merged("web-2", server, site(8081, "a\n"))
+	f.contains("host-roles/web.yaml", "version: 2\n"+mark+"values: {}\nresources:")
+
+	f.merged("web-3", server, site(8083, "a\n"))
+	f.contains("host-roles/web.yaml", "version: 3\n"+mark+"values:\n  listen: 8081\nresources:")
+}
+
 func TestAnOfferWritesNothingUntilItIsAccepted(t *testing.T) {
 	f := newFixture(t)
 	f.adopt("web-1", server, site(8081, "a\n"))
@@ -271,6 +281,9 @@ func TestAdoptsOwnMergesDoNotPreventFurtherOnes(t *testing.T) {
 			}
 		}
 		f.contains("host-roles/web/files/site.conf", "listen {{.values.port}};")
+		if marks := strings.Count(f.files()["host-roles/web.yaml"], mark); marks != 1 {
+			t.Errorf("the role has %d marks", marks)
+		}
 	}
 }
 

@@ -168,32 +168,23 @@ func (v *values) declare() error {
 	}
 	v.dropped = slices.DeleteFunc(mentioned(before), func(name string) bool { return slices.Contains(mentioned(after), name) })
 
-	// An empty mapping would go on in flow style.
+	// The first values are written anew, so that they get the mark and the block style.
 	err := d.edit(next, file, func(root *document.Node) error {
-		if len(root.Get("values").Members()) > 0 || len(v.now) == 0 {
+		isComplete := IsShared(v.u.role.raw) && len(v.now) == 0
+		if len(root.Get("values").Members()) > 0 || isComplete {
 			return nil
 		}
 		return root.Put([]string{"values"}, nil)
 	})
-	err = errors.Join(err, d.edit(next, file, v.declareIn))
-	if next[file] != nil {
-		next[file] = withMark(next[file])
-	}
-	return err
+	return errors.Join(err, d.edit(next, file, v.declareIn))
 }
 
 func (v *values) declareIn(root *document.Node) (err error) {
-	mapping := func(name string) *document.Node {
-		if root.Get(name) == nil {
-			at := slices.IndexFunc(root.Fields, func(f document.Field) bool { return f.Name == "resources" })
-			root.Fields = slices.Insert(root.Fields, at, document.Field{Name: name, Value: &document.Node{Kind: schema.Map}})
-		}
-		return root.Get(name)
-	}
-
-	defaults := mapping("values")
+	defaults := cmp.Or(root.Get("values"), &document.Node{Kind: schema.Map})
+	constraints := cmp.Or(root.Get("constraints"), &document.Node{Kind: schema.Map})
 	for _, name := range v.dropped {
-		err = errors.Join(err, defaults.Put([]string{name}, nil), root.Put([]string{"constraints", name}, nil))
+		put(defaults, name, nil)
+		put(constraints, name, nil)
 	}
 
 	for _, one := range v.now {
@@ -202,14 +193,26 @@ func (v *values) declareIn(root *document.Node) (err error) {
 		}
 		if slices.Contains(one.nodes, nil) {
 			yes := &document.Node{Kind: schema.Bool, Text: "true"}
-			err = errors.Join(err, mapping("constraints").Put([]string{one.name, "optional"}, yes))
+			err = errors.Join(err, constraints.Put([]string{one.name, "optional"}, yes))
 		}
 	}
 
-	if len(v.dropped) > 0 && len(root.Get("constraints").Members()) == 0 {
+	if root.Get("values") == nil {
+		beforeResources(root, "values", defaults.Commented(mark))
+	}
+
+	switch {
+	case len(constraints.Fields) == 0:
 		put(root, "constraints", nil)
+	case root.Get("constraints") == nil:
+		beforeResources(root, "constraints", constraints)
 	}
 	return err
+}
+
+func beforeResources(role *document.Node, name string, value *document.Node) {
+	at := slices.IndexFunc(role.Fields, func(f document.Field) bool { return f.Name == "resources" })
+	role.Fields = slices.Insert(role.Fields, at, document.Field{Name: name, Value: value})
 }
 
 // assign writes the values into the records of the role's hosts.

@@ -22,6 +22,13 @@ func (n *Node) wishes() wish {
 	return *n.wish
 }
 
+// Commented makes Update write some lines of comments above the new member that has this value, if
+// the file is in block style there.
+func (n *Node) Commented(lines string) *Node {
+	n.wish = &wish{comments: lines}
+	return n
+}
+
 // isRemark reports whether an item of a list has no value, and only stands for comments.
 func (n *Node) isRemark() bool { return n.Kind == "" }
 

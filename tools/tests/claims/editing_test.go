@@ -70,7 +70,6 @@ func TestYAMLHasOneEditor(t *testing.T) {
 		"app/change/bootstrap/cloudinit.go",
 		"internal/backend/compose/resolved.go",
 		"engine/undo/undo.go",
-		"app/adopt/ansiblerun/share.go",
 		"app/author/starter/library_form.go",
 	}, "encodes YAML: if it changes a user's file, use document.Update or catalog.SetFields")
 }
