@@ -229,7 +229,8 @@ func (p *proposal) folders(r *Role) {
 }
 
 // standard are folders that every Debian has, apart from those of packages.
-var standard = lazy.Regexp(`^(/|/(etc|home|root|srv|opt|var|usr)(/(local|lib|log|cache|spool)(/(bin|sbin|lib|etc|share|src|include|libexec))?)?|/etc/systemd/system|/etc/default)$`)
+var standard = lazy.Whole(`/(etc|home|root|srv|opt)?`, `/etc/(default|systemd/system)`, `/usr(/lib)?`,
+	`/var(/(local|lib|log|cache|spool))?`, `/usr/local(/(bin|sbin|lib|etc|share|src|include|libexec))?`)
 
 // isLocal reports whether a directory was added to /usr/local. No package lists those, so a role cannot require the one that creates it.
 func isLocal(dir string) bool {
