@@ -153,7 +153,7 @@ func TestARoleWithOnlyNamesGetsItsFirstValueLater(t *testing.T) {
 	f.contains("host-roles/web.yaml", "version: 2\n"+mark+"values: {}\nresources:")
 
 	f.merged("web-3", server, site(8083, "a\n"))
-	f.contains("host-roles/web.yaml", "version: 3\n"+mark+"values:\n  listen: 8081\nresources:")
+	f.contains("host-roles/web.yaml", "version: 3\n"+mark+"values: {listen: 8081}\nresources:")
 }
 
 func TestAnOfferWritesNothingUntilItIsAccepted(t *testing.T) {

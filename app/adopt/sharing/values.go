@@ -168,10 +168,9 @@ func (v *values) declare() error {
 	}
 	v.dropped = slices.DeleteFunc(mentioned(before), func(name string) bool { return slices.Contains(mentioned(after), name) })
 
-	// The first values are written anew, so that they get the mark and the block style.
+	// An empty mapping is written anew, so that it gets the mark.
 	err := d.edit(next, file, func(root *document.Node) error {
-		isComplete := IsShared(v.u.role.raw) && len(v.now) == 0
-		if len(root.Get("values").Members()) > 0 || isComplete {
+		if len(root.Get("values").Members()) > 0 || IsShared(v.u.role.raw) {
 			return nil
 		}
 		return root.Put([]string{"values"}, nil)
