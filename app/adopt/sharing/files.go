@@ -93,7 +93,9 @@ func (u *unifier) filePerHost(written *document.Node, items []catalog.Item, text
 	}
 
 	u.perHostFiles++
-	setContent(written, "source", fmt.Sprintf(inField.value, u.values.add(sources, label+" file", known)))
+	name := u.values.add(sources, label+" file", known)
+	find(u.values.now, name).choosesFile = true
+	setContent(written, "source", fmt.Sprintf(inField.value, name))
 }
 
 // freeName returns a name for a new file of the role, in the directory of a host if one is given.

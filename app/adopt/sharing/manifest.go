@@ -12,7 +12,7 @@ import (
 )
 
 // mark stands above the values of a role that this package has merged.
-const mark = "# adopt:shared The values and templates follow from what differs between the hosts.\n"
+const mark = "# adopt:shared These values differ between the hosts, so each host's record sets them.\n"
 
 var (
 	marked      = lazy.Regexp(`(?m)^# adopt:shared\b`)

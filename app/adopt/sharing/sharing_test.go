@@ -32,7 +32,7 @@ func TestWhatDiffersBecomesTheVariable(t *testing.T) {
 
 	want := map[string]string{
 		"host-roles/web.yaml": "role: web\nversion: 2\n" + mark + `values:
-  listen: 8081
+  listen: ~
   rules_file: rules
 resources:
   # The site.
@@ -69,7 +69,7 @@ func TestFieldsThatDiffer(t *testing.T) {
 			`{type: file, path: /a, content: "ServerAlias c.org\n"}`, `serveralias: "a.org b.org"`},
 		"a path with the name": {`{type: directory, path: /srv/HOST}`, `{type: directory, path: /srv/HOST}`,
 			"/srv/${host:name}"},
-		"an encrypted file": {`{type: file, path: /etc/key.pem, mode: "0600", content: ` + secret + `}`, "", "key_pem: null"},
+		"an encrypted file": {`{type: file, path: /etc/key.pem, mode: "0600", content: ` + secret + `}`, "", "key_pem: ~"},
 		"a secret in a text": {`{type: file, path: /a, mode: "0600", content: "pass ${secret:db}\n", secrets: {db: ` + secret + `}}`,
 			"", "${value:db}"},
 	} {
@@ -83,7 +83,9 @@ func TestFieldsThatDiffer(t *testing.T) {
 			f.merged("web-2", "  - "+c.second+"\n", nil)
 			f.merged("web-3", "  - "+c.first+"\n", nil)
 
-			f.contains("host-roles/web.yaml", c.want)
+			if written := f.files()["host-roles/web.yaml"] + f.files()["hosts/web-1.yaml"]; !strings.Contains(written, c.want) {
+				t.Errorf("want %s in\n%s", c.want, written)
+			}
 			if strings.Contains(f.files()["host-roles/web.yaml"], "secret_ref") {
 				t.Error("a further host would get the secret of another one")
 			}
@@ -99,7 +101,7 @@ func TestRolesThatStayApart(t *testing.T) {
 		resources, reason string
 		files             map[string]string
 	}{
-		"another id": {resources: server + "  - {type: package, name: jq}\n", reason: "only web-2 has package:jq"},
+		"another id": {resources: server + "  - {type: package, name: jq}\n", reason: "it also declares package:jq"},
 		"two of three files": {files: map[string]string{"site.conf": "other\n", "rules": "a\nb\n"},
 			reason: "differ in 2 of 3 files"},
 		"a person's template": {reason: "somebody has given web", edit: map[string]string{
@@ -153,7 +155,7 @@ func TestARoleWithOnlyNamesGetsItsFirstValueLater(t *testing.T) {
 	f.contains("host-roles/web.yaml", "version: 2\n"+mark+"values: {}\nresources:")
 
 	f.merged("web-3", server, site(8083, "a\n"))
-	f.contains("host-roles/web.yaml", "version: 3\n"+mark+"values: {listen: 8081}\nresources:")
+	f.contains("host-roles/web.yaml", "version: 3\n"+mark+"values: {listen: ~}\nresources:")
 }
 
 func TestAnOfferWritesNothingUntilItIsAccepted(t *testing.T) {

@@ -79,13 +79,13 @@ func inOrderOf(model []catalog.Item, modelHost string, items []catalog.Item, hos
 			})
 		}
 		if at < 0 {
-			return nil, fmt.Errorf("%s lacks %s", host, other.ID)
+			return nil, fmt.Errorf("it lacks %s", other.ID)
 		}
 		sorted, items = append(sorted, items[at]), slices.Delete(items, at, at+1)
 	}
 
 	if len(items) > 0 {
-		return nil, fmt.Errorf("only %s has %s", host, items[0].ID)
+		return nil, fmt.Errorf("it also declares %s", items[0].ID)
 	}
 	return sorted, nil
 }

@@ -17,6 +17,8 @@ import (
 type value struct {
 	name, label string
 	nodes       []*document.Node
+	// choosesFile is set if it is the name of a source.
+	choosesFile bool
 }
 
 // values has the values of one role while it is rewritten.
@@ -132,14 +134,13 @@ func find(all []value, name string) *value {
 	return &all[at]
 }
 
-// fallback returns the default of a value, which is the first host's. A secret has none, so that no
-// host gets that of another one, and neither has a value whose type differs between the hosts.
+// fallback returns the default of a value. Only one that chooses a file has one, the first host's.
+// Any other default would be used by no host, or give a new one the address or secret of another.
 func (v value) fallback() *document.Node {
-	first := v.nodes[0]
-	if first == nil || !allAre(first.Kind, v.nodes) || first.Kind == schema.Map {
-		return &document.Node{Kind: schema.Null}
+	if v.choosesFile {
+		return detached(v.nodes[0])
 	}
-	return detached(first)
+	return &document.Node{Kind: schema.Null, Text: "~"}
 }
 
 // used returns the text of the role's resources and templates, as they are in some files.
@@ -187,8 +188,8 @@ func (v *values) declareIn(root *document.Node) (err error) {
 	}
 
 	for _, one := range v.now {
-		if old, fallback := defaults.Get(one.name), one.fallback(); old == nil || old.Kind != fallback.Kind {
-			put(defaults, one.name, fallback)
+		if old := defaults.Get(one.name); old == nil || !allAre(old.Kind, one.nodes) {
+			put(defaults, one.name, one.fallback())
 		}
 		if slices.Contains(one.nodes, nil) {
 			yes := &document.Node{Kind: schema.Bool, Text: "true"}
