@@ -135,6 +135,8 @@ type Machine struct {
 	installed installation
 	// mentioned are the paths in /etc that the scripts of packages name.
 	mentioned map[string]bool
+	// defaultPages are the paths in /var/www that their installation scripts name.
+	defaultPages []string
 	// placesOfScripts are the matches of ownPlace in those scripts.
 	placesOfScripts map[string]bool
 	// namedBy has the packages of those scripts by path, and those for which ucf manages a path.

@@ -1,8 +1,10 @@
 package discover
 
 import (
+	"errors"
 	"io/fs"
 	"maps"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -256,6 +258,14 @@ func (p *proposal) addTree(r *Role, top string, web bool) {
 	r.directories = append(r.directories, dirs...)
 	for _, f := range found {
 		r.addFile(p.m, f)
+	}
+	// On a new host, the package's default page would come back, and hide an index.php.
+	for _, page := range sortedSet(p.m.defaultPages) {
+		_, err := os.Lstat(p.m.host.path(page))
+		isDeleted := errors.Is(err, fs.ErrNotExist) && filepath.Dir(page) == top
+		if isDeleted && len(found) > 0 && !p.isPlaced(page) {
+			r.addFile(p.m, &file{path: page, unread: true})
+		}
 	}
 	// The package's web root is often given to a deploying user.
 	if info, err := p.m.stat(top); err == nil && len(p.m.ownersOf(top)) > 0 && !p.declares(top) {

@@ -33,6 +33,9 @@ func (m *Machine) scripted(path string) bool {
 // inScript matches the paths in /etc that a script of a package names.
 var inScript = lazy.Regexp(`/etc/[A-Za-z0-9._@+/-]*[A-Za-z0-9_@+-]`)
 
+// inWebRoot matches a page that a script may copy into a package's web root.
+var inWebRoot = lazy.Regexp(`/var/www/[\w./-]+\.html\b`)
+
 // makesLink matches a link that the script of a package makes.
 var makesLink = lazy.Regexp(`(?m)^\s*ln -s[fnT]* (\S+) (/etc/[^\s$*"';]+)`)
 
@@ -54,6 +57,9 @@ func (m *Machine) readScripts() {
 			if !slices.Contains(m.namedBy[name], script.Package) {
 				m.namedBy[name] = append(m.namedBy[name], script.Package)
 			}
+		}
+		if script.Kind == "postinst" {
+			m.defaultPages = append(m.defaultPages, inWebRoot().FindAllString(string(raw), -1)...)
 		}
 		for _, place := range ownPlace().FindAllString(string(raw), -1) {
 			m.placesOfScripts[place] = true

@@ -147,7 +147,8 @@ func (l *markedLine) mark(value, spelled string) {
 // Mentions reports whether an ordinary password is also a whole word outside of its places and the lines of the package.
 func (t *Text) Mentions(value string) bool {
 	return strings.Contains(t.Content, value) && slices.ContainsFunc(t.lines, func(l markedLine) bool {
-		return !l.isPublic && slices.Contains(Words(l.rest()), strings.ToLower(value))
+		rest := strings.ReplaceAll(l.rest(), "${secret}", " ") // the password may be that very word
+		return !l.isPublic && slices.Contains(Words(rest), strings.ToLower(value))
 	})
 }
 
