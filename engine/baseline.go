@@ -243,9 +243,10 @@ func (k *baselineKeeper) updateAdopted() error {
 	})
 }
 
-// RecordAdopted checks the host, and records the resources that are in sync as an apply does, so that later plans recognize their manual
-// edits. adopted has the ids of the resources that gyrum adopt has just declared. Checks report if the catalog drops one of them, and a
-// cleanup removes it only if the user names it. What an apply has put there remains gyrum's, so that a cleanup of the
+// RecordAdopted checks the host, and records the resources that are in sync as an apply does, so
+// that later plans recognize their manual edits. adopted has the ids of the resources that gyrum
+// adopt has just declared. Checks report if the catalog drops one of them, and a cleanup removes it
+// only if the user names it. What an apply has put there remains gyrum's, so that a cleanup of the
 // catalog that owns it can remove it. RecordAdopted changes nothing but the state directory.
 func (e *Engine) RecordAdopted(ctx context.Context, adopted []string) error {
 	if err := e.AcceptInputs(ctx, nil); err != nil { // it creates the state directory and the key for digests

@@ -69,8 +69,8 @@ type Result struct {
 	Encrypted []discover.Encrypted `json:"encrypted,omitempty"`
 	// Differing are the resources that were declared before and are not in sync.
 	Differing []Differing `json:"differing,omitempty"`
-	// Shared has the existing roles that the record names in place of equal or similar new ones, each
-	// with the other hosts that have it.
+	// Shared has the existing roles that the record names in place of equal or similar new ones,
+	// each with the other hosts that have it.
 	Shared map[string][]string `json:"shared,omitempty"`
 	// Offered has the merges that nobody has confirmed.
 	Offered []sharing.Merge `json:"offered,omitempty"`

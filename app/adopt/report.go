@@ -49,7 +49,8 @@ func printShared(w io.Writer, shared map[string][]string) {
 	}
 
 	for _, hosts := range slices.Sorted(maps.Keys(rolesOf)) {
-		fmt.Fprintf(w, "shares with %s, so that an edit now reaches this host too: %s\n", hosts, strings.Join(rolesOf[hosts], ", "))
+		fmt.Fprintf(w, "shares with %s, so that an edit now reaches this host too: %s\n",
+			hosts, strings.Join(rolesOf[hosts], ", "))
 	}
 }
 

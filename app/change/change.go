@@ -65,7 +65,8 @@ type Request struct {
 	// Patch is only for a patch, and DryRun for a patch or a cleanup.
 	Patch  patch.Options
 	DryRun bool
-	// Adopted has the ids of the adopted resources that a cleanup treats as if gyrum had created them.
+	// Adopted has the ids of the adopted resources that a cleanup treats as if gyrum had created
+	// them.
 	Adopted []string
 	// Run is the run to undo, or the one to confirm. Reject makes Confirm undo it.
 	Run    string
@@ -117,7 +118,8 @@ type Outcome struct {
 	Login *LoginReport
 	// Undone is set if the run to confirm or reject had been undone already.
 	Undone bool
-	// Unmatched has those of Request.Adopted that are no dropped adopted resource, each with the reason.
+	// Unmatched has those of Request.Adopted that are no dropped adopted resource, each with the
+	// reason.
 	Unmatched map[string]string
 	// Lost lists what an undo cannot restore.
 	Lost []string

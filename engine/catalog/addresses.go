@@ -30,7 +30,8 @@ func (l *lookups) expandDefault(value *document.Node) *document.Node {
 	return value
 }
 
-// refuseAddresses reports an addresses_of among the values of a role in CUE, which would get it as it is.
+// refuseAddresses reports an addresses_of among the values of a role in CUE, which would get it as
+// it is.
 func refuseAddresses(r *document.Report, values *document.Node, at string) {
 	for _, f := range values.Fields {
 		if n := expand.FindAddresses(f.Value); n != nil {

@@ -17,8 +17,8 @@ const (
 	healthCommandPause = time.Second
 	// healthOutputLines is how many of the last lines of each stream a failure shows.
 	healthOutputLines = 5
-	// firstShellStatus is the lowest exit status with which a shell reports that a program could not
-	// be run, or was killed.
+	// firstShellStatus is the lowest exit status with which a shell reports that a program could
+	// not be run, or was killed.
 	firstShellStatus = 126
 )
 
@@ -26,7 +26,8 @@ const (
 type HealthFailure struct {
 	// Lines say why, and end with the command's output without the known secrets.
 	Lines []string
-	// IsAnswer is set if the command has run to its end, and has said that the service does not work.
+	// IsAnswer is set if the command has run to its end, and has said that the service does not
+	// work.
 	IsAnswer bool
 }
 

@@ -25,8 +25,8 @@ type Confirmer struct {
 	User string `json:"user,omitempty"`
 	// SudoUser is the account behind sudo(8).
 	SudoUser string `json:"sudo_user,omitempty"`
-	// ClaimedUser is git's user.email or the local account of whoever gave the command, on the machine
-	// where they gave it. Nothing verifies it.
+	// ClaimedUser is git's user.email or the local account of whoever gave the command, on the
+	// machine where they gave it. Nothing verifies it.
 	ClaimedUser string `json:"claimed_user,omitempty"`
 	// Via is terminal, timer, unit, ssh or script.
 	Via string `json:"via,omitempty"`
@@ -35,7 +35,8 @@ type Confirmer struct {
 	People   string `json:"people,omitempty"`
 }
 
-// ClaimClause returns the words that follow the account in a sentence, or "" if the claim adds nothing.
+// ClaimClause returns the words that follow the account in a sentence, or "" if the claim adds
+// nothing.
 func (c Confirmer) ClaimClause() string {
 	if c.ClaimedUser == "" || c.ClaimedUser == cmp.Or(c.SudoUser, c.User) {
 		return ""

@@ -78,8 +78,9 @@ func (j *Run) LetProjectsSettle(ctx context.Context) {
 	}
 }
 
-// Compare adds the verdict to the last report. It returns an error if the verdict fails the apply. Only the watch of containers and
-// the health commands end with the context, because they can take minutes.
+// Compare adds the verdict to the last report. It returns an error if the verdict fails the apply.
+// Only the watch of containers and the health commands end with the context, because they can take
+// minutes.
 func (j *Run) Compare(ctx context.Context, after *drift.Report) error {
 	if j.before == nil {
 		return nil

@@ -78,7 +78,8 @@ func (c *Cleanup) adoptedThings(adopted map[string]baseline.Thing) (things []*th
 	return things
 }
 
-// thingOfResource returns the thing of a resource of a built-in type, which no run need have changed.
+// thingOfResource returns the thing of a resource of a built-in type, which no run need have
+// changed.
 func (f *facts) thingOfResource(r *drift.Resource) *thing {
 	it := drift.Item{Resource: drift.ResourceRef{Type: r.Type, ID: r.ID}, Declared: r.View, Observed: []byte("null")}
 	return f.thingOf(it, []drift.Type{{Name: r.Type, Traits: *r.Traits()}}, true)

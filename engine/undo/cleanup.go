@@ -31,7 +31,8 @@ type Cleanup struct {
 	// inUse has the dropped resources that stay because something needs them.
 	inUse []drift.Resource
 
-	// prunes is set if the catalog has prune: true, with which more goes. inApply is set for the part that an apply prunes.
+	// prunes is set if the catalog has prune: true, with which more goes. inApply is set for the
+	// part that an apply prunes.
 	prunes     bool
 	inApply    bool
 	successors *successors

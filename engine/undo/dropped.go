@@ -34,10 +34,11 @@ type Applied struct {
 	// IsAsLastDeclared, unless nil, reports whether the path of a dropped resource has what that
 	// resource declared last. written is the declaration with which gyrum last wrote it.
 	IsAsLastDeclared func(id string, written json.RawMessage) bool
-	// Named has the ids of the adopted resources that a cleanup treats as if gyrum had created them.
+	// Named has the ids of the adopted resources that a cleanup treats as if gyrum had created
+	// them.
 	Named []string
-	// Obstacles gets the last declarations of adopted resources, and returns by id what forbids their
-	// removal. Only a cleanup needs it.
+	// Obstacles gets the last declarations of adopted resources, and returns by id what forbids
+	// their removal. Only a cleanup needs it.
 	Obstacles func(last []drift.Resource) map[string]Obstacle
 }
 
@@ -56,8 +57,8 @@ type appliedIndex struct {
 	Removed map[string]bool
 	// Generated has the digests of the resources with which undos have restored access. Release 0.6.0 recorded them as declarations.
 	Generated map[string]bool
-	// Dropped is the result of Applied.Dropped for the runs, candidates and resources whose digest is
-	// Judged. Removable has the baseline.KeyOf of those that a cleanup would change.
+	// Dropped is the result of Applied.Dropped for the runs, candidates and resources whose digest
+	// is Judged. Removable has the baseline.KeyOf of those that a cleanup would change.
 	Judged             string
 	Dropped, Removable []string
 

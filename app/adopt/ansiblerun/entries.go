@@ -224,7 +224,8 @@ func (s *step) blockLines(content string) []string {
 	return lines[from : to+1]
 }
 
-// typed returns a text as a value of a role has it, so that hosts with other numbers can share the field.
+// typed returns a text as a value of a role has it, so that hosts with other numbers can share the
+// field.
 func typed(text string) any {
 	if n := number(text); strconv.Itoa(n) == text && len(text) < 16 {
 		return n

@@ -19,8 +19,8 @@ const ignoreDays = 14
 
 func count(edits int) string { return words.Count(edits, "manual edit") }
 
-// Diffs returns all lines that a patch changes, by file. It hides what looks like a secret only in the lines around them, because the
-// user must be able to read what enters the catalog.
+// Diffs returns all lines that a patch changes, by file. It hides what looks like a secret only in
+// the lines around them, because the user must be able to read what enters the catalog.
 func Diffs(files []manualedit.File) map[string][]string {
 	all := map[string][]string{}
 	for _, file := range files {
@@ -60,7 +60,8 @@ func (r *Run) printPatch(outcome *result, scope *ruleScope) {
 			fmt.Fprintf(r.Out, "  to accept that, run the command again with --role %s\n", refusal.Role)
 			fmt.Fprintf(r.Out, "  to keep it only here, make it a value, or give this host its own role:\n"+
 				"    copy the file and the directory of %[1]s in host-roles to %[1]s-%[2]s,\n"+
-				"    and write that name in the copy's role field, and in the roles and values of the host's record\n", refusal.Role, r.Host)
+				"    and write that name in the copy's role field,\n"+
+				"    and under roles and values in the host's record\n", refusal.Role, r.Host)
 			fmt.Fprintln(r.Out, "  until then, apply with --keep-edits")
 		}
 	}

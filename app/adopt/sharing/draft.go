@@ -29,10 +29,18 @@ type draft struct {
 	originals changes
 }
 
-func (h Host) open(dir string) (*engine.Catalog, error) { return engine.OpenCatalog(dir, h.Modules) }
+func (h Host) open(dir string) (*engine.Catalog, error) {
+	c, err := engine.OpenCatalog(dir, h.Modules)
+	if err == nil {
+		c.LeavePatternsToHosts()
+	}
+	return c, err
+}
 
 // copied has what the rendering of a catalog reads, apart from secrets in other places.
-var copied = []string{"catalog.yaml", "catalog.yml", "gyrum.lock", "pins.lock", "hosts", "host-roles", "plugins", "secrets"}
+var copied = []string{
+	"catalog.yaml", "catalog.yml", "gyrum.lock", "pins.lock", "hosts", "host-roles", "plugins", "secrets",
+}
 
 func newDraft(h Host) (*draft, error) {
 	original, err := h.render(h.Catalog)

@@ -113,7 +113,9 @@ func (u *unifier) freeName(host string, item catalog.Item) string {
 
 // setContent replaces the fields for a resource's content by one, in the place of the first.
 func setContent(written *document.Node, field, text string) {
-	isContent := func(f document.Field) bool { return f.Name == "content" || f.Name == "source" || f.Name == "template" }
+	isContent := func(f document.Field) bool {
+		return f.Name == "content" || f.Name == "source" || f.Name == "template"
+	}
 	at := slices.IndexFunc(written.Fields, isContent)
 	if at < 0 {
 		at = len(written.Fields)
@@ -122,7 +124,8 @@ func setContent(written *document.Node, field, text string) {
 	isOther := func(f document.Field) bool { return isContent(f) && f.Name != field }
 	written.Fields = slices.DeleteFunc(written.Fields, isOther)
 	if written.Get(field) == nil {
-		written.Fields = slices.Insert(written.Fields, at, document.Field{Name: field, Value: document.StringNode(text)})
+		added := document.Field{Name: field, Value: document.StringNode(text)}
+		written.Fields = slices.Insert(written.Fields, at, added)
 	}
 	put(written, field, document.StringNode(text))
 }

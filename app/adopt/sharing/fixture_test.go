@@ -90,7 +90,8 @@ func (f *fixture) add(host, resources string, files map[string]string) string {
 		f.put("host-roles/"+name+"/files/"+own.Replace(file), own.Replace(content))
 	}
 	if strings.Contains(resources, "age:secrets/HOST/key.age") {
-		f.put("secrets/"+host+"/key.age", "-----BEGIN AGE ENCRYPTED FILE-----\nAAAA\n-----END AGE ENCRYPTED FILE-----\n")
+		f.put("secrets/"+host+"/key.age",
+			"-----BEGIN AGE ENCRYPTED FILE-----\nAAAA\n-----END AGE ENCRYPTED FILE-----\n")
 	}
 
 	root, err := os.OpenRoot(f.dir)

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/catalog"
+	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/manifest/document"
 )
 
@@ -99,6 +100,13 @@ func (d *draft) compare(own, shared *manifest) (lost []string, err error) {
 		return nil, errors.New("they differ in a field besides their resources")
 	}
 
+	for _, file := range d.files(own)[1:] {
+		isSource := func(res drift.Resource) bool { return res.Content != nil && res.Content.Source == file }
+		if !slices.ContainsFunc(d.now.plans[d.host.Name].Resources, isSource) {
+			return nil, fmt.Errorf("no resource uses %s, which would be lost", file)
+		}
+	}
+
 	known := shared.comments()
 	for _, comment := range own.comments() {
 		switch {
@@ -138,10 +146,12 @@ func (d *draft) replaceRole(own *manifest, shared string, next changes) error {
 		}
 	}
 
-	if settings := catalog.Locate(d.now.catalog.Files(), "catalog.yaml"); bytes.Contains(d.read(settings), []byte(own.name)) {
+	settings := catalog.Locate(d.now.catalog.Files(), "catalog.yaml")
+	if bytes.Contains(d.read(settings), []byte(own.name)) {
 		err = errors.Join(err, d.edit(next, settings, func(root *document.Node) error {
+			isOwn := func(n *document.Node) bool { return n.Text == own.name }
 			if listed := root.Get("roles"); listed != nil {
-				listed.Items = slices.DeleteFunc(listed.Items, func(n *document.Node) bool { return n.Text == own.name })
+				listed.Items = slices.DeleteFunc(listed.Items, isOwn)
 			}
 			return nil
 		}))

@@ -13,7 +13,8 @@ import (
 // Print shows the merges, with each edit of a file that was in the catalog before this adopt.
 func (o *Offer) Print(w io.Writer, style text.Style) {
 	for _, m := range o.Merges {
-		line := fmt.Sprintf("%s can share the role %s with %s, in place of %s", o.host.Name, m.Shared, text.SomeNames(m.Hosts), m.Own)
+		line := fmt.Sprintf("%s can share the role %s with %s; that deletes the role %s",
+			o.host.Name, m.Shared, text.SomeNames(m.Hosts), m.Own)
 		fmt.Fprintln(w, style.Wrapped(line))
 		for _, comment := range m.LostComments {
 			fmt.Fprintln(w, "  this comment is not kept:", text.Clean(comment))

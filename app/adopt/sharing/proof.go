@@ -75,7 +75,10 @@ func (r *rendering) proveSame(after *rendering, adopted map[string]*catalog.Host
 	for _, host := range slices.Sorted(maps.Keys(r.plans)) {
 		was, is := r.plans[host], after.plans[host]
 		if was == nil {
-			return fmt.Errorf("the catalog has errors for the host %s", host)
+			if uses, _ := r.catalog.Effective(host); uses == nil {
+				return fmt.Errorf("the record of %s has errors, so its roles are unknown", host)
+			}
+			continue // it does not have the role
 		}
 		if is == nil {
 			_, found := after.catalog.Host(host)
@@ -123,7 +126,9 @@ func (r *rendering) proveNoNewFinding(after *rendering) error {
 
 // proveOrder returns an error unless a host has its roles in the same order, with shared for own.
 func proveOrder(before, after *catalog.HostPlan, own, shared string) error {
-	isSameRole := func(was, is catalog.RoleUse) bool { return was.Name == is.Name || was.Name == own && is.Name == shared }
+	isSameRole := func(was, is catalog.RoleUse) bool {
+		return was.Name == is.Name || was.Name == own && is.Name == shared
+	}
 	if !slices.EqualFunc(before.Roles, after.Roles, isSameRole) {
 		return errors.New("the order of the host's roles would change")
 	}

@@ -153,7 +153,6 @@ func (h Host) Revise(roles []string, wanted map[string]string) error {
 			return err
 		}
 		defer c.Close()
-		c.LeavePatternsToHosts()
 
 		plan, found := c.Host(host)
 		if plan == nil {

@@ -43,8 +43,10 @@ resources:
 		"host-roles/web/files/site.conf":   "server_name {{.host.name}};\nlisten {{.values.listen}};\n",
 		"host-roles/web/files/rules":       "allow all\n",
 		"host-roles/web/files/web-2/rules": "deny one\nallow all\n",
-		"hosts/web-1.yaml":                 "name: web-1\nroles: [web]\nvalues:\n  web:\n    listen: 8081\n    rules_file: rules\n",
-		"hosts/web-2.yaml":                 "name: web-2\nroles: [web]\nvalues:\n  web:\n    listen: 8082\n    rules_file: \"web-2/rules\"\n",
+		"hosts/web-1.yaml": "name: web-1\nroles: [web]\n" +
+			"values:\n  web:\n    listen: 8081\n    rules_file: rules\n",
+		"hosts/web-2.yaml": "name: web-2\nroles: [web]\n" +
+			"values:\n  web:\n    listen: 8082\n    rules_file: \"web-2/rules\"\n",
 	}
 	got := f.files()
 	for _, name := range slices.Concat(slices.Collect(maps.Keys(want)), slices.Collect(maps.Keys(got))) {
@@ -63,14 +65,17 @@ func TestFieldsThatDiffer(t *testing.T) {
 		"a missing field": {`{type: user, name: ann}`, `{type: user, name: ann, uid: 1002}`, "optional: true"},
 		"a list": {`{type: user, name: ann, groups: [adm]}`, `{type: user, name: ann, groups: [adm, sudo]}`,
 			"${value:ann_groups}"},
-		"a setting": {`{type: sysctl, name: vm.swappiness, value: "10"}`, `{type: sysctl, name: vm.swappiness, value: "1"}`,
+		"a setting": {`{type: sysctl, name: vm.swappiness, value: "10"}`,
+			`{type: sysctl, name: vm.swappiness, value: "1"}`,
 			"vm_swappiness:"},
 		"a phrase": {`{type: file, path: /a, content: "ServerAlias a.org b.org\n"}`,
 			`{type: file, path: /a, content: "ServerAlias c.org\n"}`, `serveralias: "a.org b.org"`},
 		"a path with the name": {`{type: directory, path: /srv/HOST}`, `{type: directory, path: /srv/HOST}`,
 			"/srv/${host:name}"},
-		"an encrypted file": {`{type: file, path: /etc/key.pem, mode: "0600", content: ` + secret + `}`, "", "key_pem: ~"},
-		"a secret in a text": {`{type: file, path: /a, mode: "0600", content: "pass ${secret:db}\n", secrets: {db: ` + secret + `}}`,
+		"an encrypted file": {`{type: file, path: /etc/key.pem, mode: "0600", content: ` + secret + `}`,
+			"", "key_pem: ~"},
+		"a secret in a text": {
+			`{type: file, path: /a, mode: "0600", content: "pass ${secret:db}\n", secrets: {db: ` + secret + `}}`,
 			"", "${value:db}"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -83,7 +88,8 @@ func TestFieldsThatDiffer(t *testing.T) {
 			f.merged("web-2", "  - "+c.second+"\n", nil)
 			f.merged("web-3", "  - "+c.first+"\n", nil)
 
-			if written := f.files()["host-roles/web.yaml"] + f.files()["hosts/web-1.yaml"]; !strings.Contains(written, c.want) {
+			written := f.files()["host-roles/web.yaml"] + f.files()["hosts/web-1.yaml"]
+			if !strings.Contains(written, c.want) {
 				t.Errorf("want %s in\n%s", c.want, written)
 			}
 			if strings.Contains(f.files()["host-roles/web.yaml"], "secret_ref") {
@@ -114,13 +120,16 @@ func TestRolesThatStayApart(t *testing.T) {
 			"host-roles/web/files/rules": "{{if true}}allow all\n{{end}}",
 			"host-roles/web.yaml": "role: web\nversion: 1\n" + mark + "values: {}\nresources:\n" +
 				strings.Replace(server, "source: rules", "template: rules", 1)}},
-		"an enforced role": {edit: map[string]string{"catalog.yaml": "enforce: [web]\n"}, reason: "catalog.yaml would say"},
+		"an enforced role": {edit: map[string]string{"catalog.yaml": "enforce: [web]\n"},
+			reason: "catalog.yaml would say"},
 		"a selection of the role": {reason: "the resources of lb would change", edit: map[string]string{
 			"hosts/lb.yaml": "name: lb\nroles: [lb]\n",
 			"host-roles/lb.yaml": "role: lb\nversion: 1\nvalues: {}\nselections: {all: {role: web}}\nresources:\n" +
 				`  - {for_each: "selection:all", type: directory, path: "/srv/${each:value.name}"}` + "\n"}},
 		"a host with errors": {edit: map[string]string{"hosts/old.yaml": "name: old\nroles: [web]\nlables: {}\n"},
-			reason: "errors for the host old"},
+			reason: "the record of old has errors"},
+		"a person's notes": {edit: map[string]string{"host-roles/web-web-2/NOTES.md": "Ask first.\n"},
+			reason: "NOTES.md, which would be lost"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newFixture(t)
@@ -146,6 +155,15 @@ func TestRolesThatStayApart(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestAnErrorInAnotherRoleDoesNotPreventAMerge(t *testing.T) {
+	f := newFixture(t)
+	f.put("hosts/db.yaml", "name: db\nroles: [db]\n")
+	f.put("host-roles/db.yaml", "role: db\nversion: 1\nresources: [{type: package}]\n")
+
+	f.adopt("web-1", server, site(8081, "a\n"))
+	f.merged("web-2", server, site(8082, "a\n"))
 }
 
 func TestARoleWithOnlyNamesGetsItsFirstValueLater(t *testing.T) {
@@ -229,8 +247,9 @@ func TestAnEditOfAHostsOwnFileIsKeptWithoutARole(t *testing.T) {
 
 func TestTheHostsOfARoleTakeAnEncryptedFileAsText(t *testing.T) {
 	const (
-		encrypted = `  - {type: file, path: /etc/web.conf, mode: "0600", content: {secret_ref: "age:secrets/HOST/key.age"}}` + "\n"
-		plain     = `  - {type: file, path: /etc/web.conf, mode: "0600", source: web.conf}` + "\n"
+		encrypted = `  - {type: file, path: /etc/web.conf, mode: "0600", ` +
+			`content: {secret_ref: "age:secrets/HOST/key.age"}}` + "\n"
+		plain = `  - {type: file, path: /etc/web.conf, mode: "0600", source: web.conf}` + "\n"
 	)
 	f := newFixture(t)
 	f.adopt("web-1", encrypted, nil)
@@ -267,7 +286,8 @@ func TestAdoptsOwnMergesDoNotPreventFurtherOnes(t *testing.T) {
 			files := map[string]string{
 				"site.conf": fmt.Sprintf("server_name %s;\nlisten %d;\ngzip %s;\n",
 					pick("HOST", "HOST", "shop.example", "a b"), 8080+i, pick("on", "off", "5")),
-				"rules": pick("allow all\n", "allow all\n", "allow none\n", "allow all\n\n", "{{ x }}\n", "\xff\x00", ""),
+				"rules": pick("allow all\n", "allow all\n", "allow none\n", "allow all\n\n",
+					"{{ x }}\n", "\xff\x00", ""),
 			}
 			if i == 1 {
 				f.adopt("web-1", resources, files)

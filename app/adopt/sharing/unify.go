@@ -20,10 +20,12 @@ type unifier struct {
 	role  *manifest
 	next  changes
 
-	// hosts ends with the one that joins, if any. items has what each is to get, in the role's order.
+	// hosts ends with the one that joins, if any. items has what each is to get, in the role's
+	// order.
 	hosts []string
 	items [][]catalog.Item
-	// former has what the first host has got so far, and known the number of hosts that had the role.
+	// former has what the first host has got so far, and known the number of hosts that had the
+	// role.
 	former []catalog.Item
 	known  int
 	values *values
@@ -125,13 +127,14 @@ func (u *unifier) resource(written *document.Node, index int) error {
 		u.differing = append(u.differing, items[len(items)-1].ID)
 	}
 
-	subject := path.Base(cmp.Or(fields[0].Str("key"), fields[0].Str("path"), fields[0].Str("name"), fields[0].Str("id")))
+	first := fields[0]
+	subject := path.Base(cmp.Or(first.Str("key"), first.Str("path"), first.Str("name"), first.Str("id")))
 	if items[0].ID != items[len(items)-1].ID {
 		subject = strings.Replace(subject, u.hosts[0], "", 1)
 	}
 
 	hasText := slices.ContainsFunc(items, isText)
-	if hasText || fields[0].Get("content") != nil {
+	if hasText || first.Get("content") != nil {
 		u.allFiles++
 	}
 	if hasText {
@@ -156,7 +159,8 @@ func (u *unifier) resource(written *document.Node, index int) error {
 
 // field returns what a role has to write for a field. nodes has what each host is to get, and
 // former what the first host has had. written is the present form, and may be nil.
-func (u *unifier) field(written *document.Node, nodes []*document.Node, former *document.Node, label string) *document.Node {
+func (u *unifier) field(written *document.Node, nodes []*document.Node, former *document.Node, label string,
+) *document.Node {
 	if allEqual(nodes) {
 		if document.Equal(former, nodes[0]) {
 			return written
@@ -171,7 +175,8 @@ func (u *unifier) field(written *document.Node, nodes []*document.Node, former *
 			written = detached(nodes[0])
 		}
 		for _, name := range fieldNames(nodes) {
-			put(written, name, u.field(written.Get(name), below(nodes, name), former.Get(name), entryLabel(label, name)))
+			entry := u.field(written.Get(name), below(nodes, name), former.Get(name), entryLabel(label, name))
+			put(written, name, entry)
 		}
 		return written
 
@@ -189,7 +194,8 @@ func (u *unifier) field(written *document.Node, nodes []*document.Node, former *
 	return document.StringNode(fmt.Sprintf(inField.value, u.values.add(nodes, label, known)))
 }
 
-// entryLabel returns the label of an entry of a mapping. That of a secret or a variable is its name.
+// entryLabel returns the label of an entry of a mapping. That of a secret or a variable is its
+// name.
 func entryLabel(label, name string) string {
 	if strings.HasSuffix(label, " secrets") || strings.HasSuffix(label, " vars") {
 		return name

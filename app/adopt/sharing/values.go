@@ -96,7 +96,9 @@ func typed(words []string) (nodes []*document.Node) {
 // value among the known ones if the hosts that were there before have the same.
 func (v *values) add(nodes []*document.Node, label string, known []string) string {
 	// Short words such as on and off, or 5 and 10, are often the same by chance.
-	isShort := slices.ContainsFunc(nodes, func(n *document.Node) bool { return n == nil || n.IsScalar() && len(n.Text) < 4 })
+	isShort := slices.ContainsFunc(nodes, func(n *document.Node) bool {
+		return n == nil || n.IsScalar() && len(n.Text) < 4
+	})
 	for _, other := range v.now {
 		if slices.EqualFunc(other.nodes, nodes, document.Equal) && (!isShort || other.label == label) {
 			return other.name
@@ -167,7 +169,9 @@ func (v *values) declare() error {
 	if string(before) == string(after) && len(v.now) == 0 {
 		return nil
 	}
-	v.dropped = slices.DeleteFunc(mentioned(before), func(name string) bool { return slices.Contains(mentioned(after), name) })
+
+	used := mentioned(after)
+	v.dropped = slices.DeleteFunc(mentioned(before), func(name string) bool { return slices.Contains(used, name) })
 
 	// An empty mapping is written anew, so that it gets the mark.
 	err := d.edit(next, file, func(root *document.Node) error {

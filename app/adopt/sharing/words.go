@@ -100,9 +100,8 @@ func align(forms []string) (columns [][]string) {
 		columns = aroundPhrase(tokens)
 	}
 
-	isUnfit := func(words []string) bool {
-		return !allSame(words) && slices.ContainsFunc(words, func(word string) bool { return !phrase().MatchString(word) })
-	}
+	needsEscaping := func(word string) bool { return !phrase().MatchString(word) }
+	isUnfit := func(words []string) bool { return !allSame(words) && slices.ContainsFunc(words, needsEscaping) }
 	if slices.ContainsFunc(columns, isUnfit) {
 		return nil
 	}

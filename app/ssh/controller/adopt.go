@@ -187,7 +187,9 @@ func (a *Adoption) adopt(c *Controller, h *host, destination string) (err error)
 	if err != nil {
 		return err
 	}
-	r.TakenRoles = slices.DeleteFunc(r.TakenRoles, func(role string) bool { return slices.Contains(revision.Roles, role) })
+	r.TakenRoles = slices.DeleteFunc(r.TakenRoles, func(role string) bool {
+		return slices.Contains(revision.Roles, role)
+	})
 	if a.Plain {
 		r.Args = append(r.Args, "--plain")
 	}
@@ -260,7 +262,8 @@ func (c *Controller) adoptFacts(h *host, r remote.Request) error {
 }
 
 // storeAdopted writes the roles and the secrets of a reply into the catalog.
-func (c *Controller) storeAdopted(r remote.Request, reply *remote.Reply, receiver *remote.Receiver, revision remote.Revision,
+func (c *Controller) storeAdopted(r remote.Request, reply *remote.Reply, receiver *remote.Receiver,
+	revision remote.Revision,
 ) (added []string, err error) {
 	added, err = remote.StoreAdopted(c.Catalog, r, reply, c.Modules, receiver, revision)
 	if err == nil && receiver != nil && receiver.Pinned {

@@ -64,8 +64,8 @@ func (a *Adoption) confirmSharing(c *Controller, offer *sharing.Offer) (isConfir
 
 		isConfirmed = a.AutoConfirm
 		if !isConfirmed && c.Ask != nil {
-			question := fmt.Sprintf("Share %s? Each host keeps the same resources.", words.Count(len(offer.Merges), "role"))
-			isConfirmed, err = c.Ask(c.ctx, question)
+			roles := words.Count(len(offer.Merges), "role")
+			isConfirmed, err = c.Ask(c.ctx, "Each host keeps the same resources. Share "+roles+"?")
 		}
 	})
 	return isConfirmed, err
@@ -113,7 +113,9 @@ func (a *Adoption) unnamedHostOf(c *Controller, role string) string {
 	for _, name := range c.catalog.HostNames() {
 		uses, _ := c.catalog.Effective(name) // the proof refuses a record with errors
 		hasRole := slices.ContainsFunc(uses, func(use catalog.RoleUse) bool { return use.Name == role })
-		isNamed := slices.ContainsFunc(a.Destinations, func(destination string) bool { return c.recordOf(destination) == name })
+		isNamed := slices.ContainsFunc(a.Destinations, func(destination string) bool {
+			return c.recordOf(destination) == name
+		})
 		if hasRole && !isNamed {
 			return name
 		}

@@ -22,7 +22,8 @@ import (
 )
 
 // Revision has the merged roles that a host may change. It has got them with its own values filled
-// in, so what it returns for them is not stored. That stays in a catalog in the empty directory Dir.
+// in, so what it returns for them is not stored. That stays in a catalog in the empty directory
+// Dir.
 type Revision struct {
 	Roles []string
 	Dir   string

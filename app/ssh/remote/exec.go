@@ -31,7 +31,8 @@ type Executed struct {
 }
 
 const (
-	// maxExecOutput is how much of a command's output is kept, since all hosts' is in memory at once.
+	// maxExecOutput is how much of a command's output is kept, since all hosts' is in memory at
+	// once.
 	maxExecOutput = 4 << 20
 	// plainShell is all that the login shell sees, because no quoting suits every kind of shell.
 	// sh then reads the command from its standard input. $0 is the marker.

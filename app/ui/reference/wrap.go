@@ -14,7 +14,8 @@ const Width = 80
 var (
 	// lead matches what precedes the text of a line: a bullet, a table's first column, or a margin.
 	lead = lazy.Regexp(`^ +- |^ +\S.*?  +|^ *`)
-	// shellWord matches a part of a command line that is not broken: a comment, or a word with its flag.
+	// shellWord matches a part of a command line that is not broken: a comment, or a word with its
+	// flag.
 	shellWord = lazy.Regexp(`#.*|(?:--[\w-]+ \b)?(?:"[^"]*"|'[^']*'|\S)+`)
 )
 

@@ -11,14 +11,15 @@ import (
 	"gyrum.ai/internal/manifest/validate"
 )
 
-// This file replaces {addresses_of: SELECTION} in values and in defaults with the addresses of hosts.
+// This file replaces {addresses_of: SELECTION} in values and in defaults with the addresses of
+// hosts.
 
 const addressesKey = "addresses_of"
 
 const selectionExample = "write {" + addressesKey + ": {role: NAME, labels: {NAME: VALUE}}}, with role, labels or both"
 
-// AddressLookup returns the addresses of the hosts in a selection. It returns nil if it has added an
-// error to the report, and never an empty list.
+// AddressLookup returns the addresses of the hosts in a selection. It returns nil if it has added
+// an error to the report, and never an empty list.
 type AddressLookup func(evaluate.Selection, *document.Report) []string
 
 func isAddresses(n *document.Node) bool { return n != nil && n.Get(addressesKey) != nil }
@@ -155,7 +156,8 @@ func (result *Result) HasAddresses() (found bool) {
 	return found
 }
 
-// allowAddresses lets the editor accept an addresses_of in place of a list or of one of its entries.
+// allowAddresses lets the editor accept an addresses_of in place of a list or of one of its
+// entries.
 func (s *EditorSchema) allowAddresses() {
 	text := &EditorSchema{Type: []string{"string", "number", "boolean"}}
 	selection := &EditorSchema{Type: []string{"object"}, AdditionalProperties: false,

@@ -35,7 +35,8 @@ type Shared struct {
 	IsInvalid bool
 }
 
-// Share returns the values of the base role, which is nil if it has errors, with the settings of a request.
+// Share returns the values of the base role, which is nil if it has errors, with the settings of a
+// request.
 func Share(base *Role, q Request) *Shared {
 	if base == nil {
 		empty := &Role{root: &document.Node{}, values: ofKind(schema.Map)}

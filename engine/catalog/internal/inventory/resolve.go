@@ -31,8 +31,8 @@ func (x *Index) Resolve(selections []evaluate.Selection, roles []string, r *docu
 	return matches
 }
 
-// Addresses returns the address of each selected host, or nil if it adds an error to r. It never returns fewer, and
-// never none, because a list of addresses may allow everything when it is empty.
+// Addresses returns the address of each selected host, or nil if it adds an error to r. It never
+// returns fewer, and never none, because a list of addresses may allow everything when it is empty.
 func (x *Index) Addresses(s evaluate.Selection, roles []string, r *document.Report) (addresses []string) {
 	at := &document.Node{Line: s.Line, Column: s.Column}
 	s.Optional = true // an empty selection has another hint here
