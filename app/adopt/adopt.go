@@ -1,6 +1,7 @@
 package adopt
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -120,6 +121,9 @@ func (t *Target) Adopt(ctx context.Context, things []string, role string, own ..
 			return nil, err
 		}
 		roles, err = survey.Choose(role, func(name string) bool { return t.keeps(root, name) })
+		if err == nil && role != "" && len(roles) == 0 {
+			err = checkKnownRole(role, survey.InApplyOrder(), known.Resources)
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -167,6 +171,23 @@ func (t *Target) keeps(root *os.Root, name string) bool {
 		t.Controller.RenameTaken([]*discover.Role{r}, false)
 	}
 	return role.CheckNew(root, r.Name) != nil
+}
+
+// checkKnownRole returns an error unless the host has a role for which a survey has found nothing.
+// The role's name may end with that of the host.
+func checkKnownRole(name string, found []*discover.Role, declared []drift.Resource) error {
+	isRole := func(role string) bool { return role == name || strings.HasPrefix(role, name+"-") }
+	isOfRole := func(res drift.Resource) bool { return slices.ContainsFunc(res.Roles(), isRole) }
+	if slices.ContainsFunc(declared, isOfRole) {
+		return nil
+	}
+
+	var names []string
+	for _, r := range found {
+		names = append(names, r.Name)
+	}
+	return fmt.Errorf("nothing was written: adopt has nothing for a role %s; the roles that it would write are: %s",
+		name, cmp.Or(strings.Join(names, ", "), "none"))
 }
 
 // lackingOnce returns the ids of the files that are copies of certbot's, and whose content an apply sets.
