@@ -200,7 +200,9 @@ func (e *Engine) planOptions(ctx context.Context, o CheckOptions) plan.Options {
 func (e *Engine) guard(ctx context.Context, actions map[string]drift.Verb) ([]string, string) {
 	lockouts, whyLockout := e.Judge().GuardSSH(ctx, actions)
 	certificates, whyCertificate := e.guardCertificates(ctx, actions)
-	return append(lockouts, certificates...), plan.JoinNotes(whyLockout, whyCertificate)
+	passwords, whyPassword := e.reader.Passwords.Guard(ctx, e.machine.Reading().Programs, actions)
+	why := plan.JoinNotes(whyLockout, plan.JoinNotes(whyCertificate, whyPassword))
+	return slices.Concat(lockouts, certificates, passwords), why
 }
 
 // withIgnored adds the resources that the catalog tells gyrum to leave alone at present.

@@ -13,7 +13,7 @@ func (e *Engine) applied() undo.Applied {
 	types := sync.OnceValue(func() []drift.Type { return Types(e.store) })
 	return undo.Applied{
 		StateDir: e.StateDir(), CacheDir: e.store.Cache(), Types: types, Prunes: e.catalog.Prunes(),
-		Machine: e.config.Machine, IsAsLastDeclared: e.isAsLastDeclared,
+		Machine: e.config.Machine, IsAsLastDeclared: e.isAsLastDeclared, LoginFile: templates{e.store}.loginFile,
 	}
 }
 

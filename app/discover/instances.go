@@ -78,11 +78,14 @@ func (h Host) ask(ctx context.Context, set *program.Set, query string) (string, 
 
 // query runs a query, with the password that the host has for the server behind a socket.
 func (h Host) query(ctx context.Context, c program.Command, socket string) (program.Result, error) {
-	if login := program.LoginAt(socket); login != nil {
+	login := program.LoginAt(socket)
+	if login != nil {
 		content, _ := os.ReadFile(h.path(login.File)) // a server that needs it refuses the login
 		c.Env = login.Env(content)
 	}
-	return h.programs.Query(ctx, c, socket)
+
+	result, err := h.programs.Query(ctx, c, socket)
+	return login.Explain(result, false), err
 }
 
 // undeclarable is something that a live type has found and cannot declare.

@@ -56,10 +56,12 @@ func (r *Reader) runQuery(ctx context.Context, c program.Command, socket string)
 	if r.cfg.Programs == nil {
 		return program.Result{}, fault.New(fault.Unavailable, "this host cannot run programs")
 	}
-	c.Env = r.passwords.Env(ctx, program.LoginAt(socket))
+	login := program.LoginAt(socket)
+	c.Env = r.Passwords.Env(ctx, login)
 	key := sha256.Sum256(fmt.Appendf(nil, "%q %q %q %q", c.Argv, c.Input, c.Env, socket))
 	run, _ := r.answers.byCommand.LoadOrStore(key, sync.OnceValues(func() (program.Result, error) {
-		return r.cfg.Programs.Query(ctx, c, socket)
+		result, err := r.cfg.Programs.Query(ctx, c, socket)
+		return r.Passwords.Explain(ctx, login, result), err
 	}))
 	return run.(func() (program.Result, error))()
 }
@@ -218,7 +220,7 @@ func (w *Writer) programChange(ctx context.Context, q idRequest) (done, error) {
 					w.r.known.Add(secret.NewValue([]byte(part)))
 				}
 			}
-			c.Env = w.r.passwords.Env(ctx, set.Login())
+			c.Env = w.r.Passwords.Env(ctx, set.Login())
 			printed, err := w.cfg.Programs.Change(context.WithoutCancel(ctx), c, w.r.knowSecrets(ctx).Hide)
 			if err != nil {
 				return err

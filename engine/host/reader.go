@@ -101,7 +101,8 @@ type Reader struct {
 	known      *secret.Known
 	formerOnce sync.Once
 	withheld   *withheld.Secrets
-	passwords  *serverlogin.Passwords
+	// Passwords are those with which programs log in to their servers.
+	Passwords *serverlogin.Passwords
 	// lineTexts has files in which resources manage lines.
 	lineTexts  texts
 	listings   listings
@@ -142,7 +143,7 @@ func NewReader(cfg ReadConfig, resources []drift.Resource) *Reader {
 	}
 	r.cfg.Secrets = watched{cfg.Secrets, r}
 	r.withheld = withheld.New(liveReader{r}, cfg.SecretDigests, r.known)
-	r.passwords = serverlogin.New(liveReader{r}, r.known)
+	r.Passwords = serverlogin.New(liveReader{r}, r.known)
 	r.sshd = newSSHD(r)
 	r.readers = newSurvey(r)
 	for i := range resources {

@@ -40,6 +40,8 @@ type Cleanup struct {
 	declared   func(drift.ThingKind, string) bool
 	// matchesLast is Applied.IsAsLastDeclared.
 	matchesLast func(id string, written json.RawMessage) bool
+	// loginFile is Applied.LoginFile.
+	loginFile func(typ string) string
 	// lastRecords, unless nil, is the result of Applied.lastRecords.
 	lastRecords func() map[string]baseline.Record
 	// lastWayIn has what stays because an administrator may need it, and awaitsKeys what would if an apply added no declared key.

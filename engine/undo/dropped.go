@@ -34,6 +34,8 @@ type Applied struct {
 	// IsAsLastDeclared, unless nil, reports whether the path of a dropped resource has what that
 	// resource declared last. written is the declaration with which gyrum last wrote it.
 	IsAsLastDeclared func(id string, written json.RawMessage) bool
+	// LoginFile, unless nil, returns the file with the password that a type uses, or "".
+	LoginFile func(typ string) string
 	// Named has the ids of the adopted resources that a cleanup treats as if gyrum had created
 	// them.
 	Named []string

@@ -94,6 +94,7 @@ func (a Applied) Prune(p Pruning) ([]Removal, error) {
 	c := &Cleanup{on: f, successors: f.newSuccessors(p.Resources), resources: p.Resources, prunes: true, inApply: true}
 	c.matchesLast = a.IsAsLastDeclared
 	c.lastRecords = lastRecords
+	c.loginFile = a.LoginFile
 	things, _ := c.undeclared(logs, a.Types(), declared)
 	if len(keys) > 0 {
 		things = f.withKeys(things, f.managed(logs, a.Types()), keys, a.Types())
@@ -216,6 +217,7 @@ func depth(t *thing) int {
 func (a Applied) newCleanup(resources []drift.Resource) *Cleanup {
 	c := &Cleanup{on: a.facts(), resources: resources, matchesLast: a.IsAsLastDeclared, lastRecords: a.lastRecords()}
 	c.on.realDirs = map[string]string{}
+	c.loginFile = a.LoginFile
 	c.prunes, c.successors = a.Prunes, c.on.newSuccessors(resources)
 	return c
 }

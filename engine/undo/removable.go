@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"gyrum.ai/internal/backend/program"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/format/unitfile"
 	"gyrum.ai/internal/history"
@@ -169,6 +170,7 @@ func (c *Cleanup) judgePath(t *thing, gone map[string]bool, known *packaged, dec
 	}
 	same, err := unchanged(t.Name, t.after)
 	isEdited := t.content && (err != nil || !same) || !t.hasDeclaredAccess()
+	client := c.clientOf(t)
 	isKeptEdit := t.created && (isEdited || t.hasForeignContent) && c.isAsLastDeclared(t)
 	switch {
 	case !t.created && t.resource().Traits().Render == drift.RenderLines:
@@ -191,12 +193,28 @@ func (c *Cleanup) judgePath(t *thing, gone map[string]bool, known *packaged, dec
 		return &c.InUse, c.whyUnitStays(path.Base(t.Name))
 	case c.on.realPath(t.Name) == "/root/.ssh/authorized_keys":
 		return &c.InUse, "root logs in with the keys in it"
+	case client != "":
+		return &c.InUse, "gyrum needs its password for " + client
 	case t.isHome() && c.on.mayHaveAccount(drift.User, t.resource().Text("owner")):
 		return &c.InUse, "it is the home directory of " + t.resource().Text("owner")
 	case foreign != "":
 		return &c.InUse, "it contains " + foreign + ", which gyrum did not create"
 	}
 	return nil, ""
+}
+
+// clientOf returns the id of a declared resource whose type logs in with the password in a file, or
+// "". A check asks the server about an absent resource too.
+func (c *Cleanup) clientOf(t *thing) string {
+	if c.loginFile == nil || !program.IsLoginFile(t.Name) {
+		return ""
+	}
+	for _, r := range c.resources {
+		if c.loginFile(r.Type) == t.Name {
+			return r.ID
+		}
+	}
+	return ""
 }
 
 func (c *Cleanup) isAsLastDeclared(t *thing) bool {

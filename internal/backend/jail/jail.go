@@ -66,8 +66,6 @@ func (Runner) Query(ctx context.Context, c program.Command, socket string) (prog
 	lacksCommand := answer.Exit == exitNotFound || commandNotFound().MatchString(message)
 	if lacksCommand && answer.Output == "" {
 		result.State = program.Missing
-	} else if login := program.LoginAt(socket); login != nil && answer.Exit != 0 {
-		result.Message += "; " + login.Advice()
 	}
 	return result, nil
 }

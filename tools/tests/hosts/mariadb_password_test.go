@@ -56,6 +56,14 @@ func TestAMariaDBWhoseRootHasAPassword(t *testing.T) {
 	m.prints(asRoot+`"SELECT COUNT(*) FROM mysql.user WHERE User = 'app'"; ls `+file, "0")
 	run(0, apply)
 
+	// A wrong secret leaves the file alone, and so does a cleanup while the server's resources remain.
+	declare(strings.Replace(login, "root.age", "app.age", 1) + shop)
+	run(1, apply, "the server refuses the secret")
+	declare(shop)
+	run(0, gyrum+"cleanup --auto-confirm", "gyrum needs its password")
+	m.Shell(`MYSQL_PWD=$(cat ` + file + `) mariadb -e 'SELECT 1'`)
+	declare(login + shop)
+
 	// The library's backup uses the same file.
 	dump, err := os.ReadFile("../../../app/author/starter/library/host-roles/mariadb/files/mariadb-dump-all")
 	if err != nil {
