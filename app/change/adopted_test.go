@@ -8,6 +8,7 @@ import (
 
 	"gyrum.ai/app/change"
 	"gyrum.ai/app/change/changetest"
+	"gyrum.ai/app/ui/text"
 	"gyrum.ai/engine"
 	"gyrum.ai/internal/drift"
 )
@@ -101,7 +102,7 @@ func TestACleanupRemovesOnlyTheNamedAdoptedResources(t *testing.T) {
 
 		b.do(undoOf(removal.run())).want(drift.ExitOK)
 		b.converge(settings)
-		b.do(cleanupOf()).want(drift.ExitOK)
+		b.do(cleanupOf()).want(drift.ExitOK, "other#b", "other#c")
 		b.wantContent(oldConf, "a=1\n")
 		b.wantContent("/srv/other", "b=1\nc=1\nd=1\n")
 
@@ -216,7 +217,10 @@ func TestAnAdoptedUnitStopsBeforeItsFileGoes(t *testing.T) {
 		removal := b.do(cleanupOf(file, "systemd_unit:old.service")).want(drift.ExitOK)
 		b.wantRunning("", removal)
 		b.wantContent("/etc/systemd/system/old.service", "")
+		b.do(cleanupOf()).want(drift.ExitOK).lacks("systemd_unit:old.service")
+
 		b.wantRunning("old", b.do(undoOf(removal.run())).want(drift.ExitOK))
+		b.do(cleanupOf()).want(drift.ExitOK, "systemd_unit:old.service")
 	})
 }
 
@@ -232,8 +236,13 @@ func TestACleanupEndsTheNoteAboutAnAdoptedUnit(t *testing.T) {
 				b.converge(settings, startedUnit("old.service"))
 			}
 			b.converge(settings)
-			if left := b.leftovers(); len(left.Access) != 1 {
+			left := b.leftovers()
+			if len(left.Access) != 1 {
 				b.t.Fatalf("the check notes %+v", left)
+			}
+			note := text.Style{}.StillWorks(left.Access[0], "", text.EndingCommand)
+			if !strings.Contains(note, "gyrum cleanup --adopted systemd_unit:old.service") {
+				b.t.Error(note)
 			}
 
 			b.wantRunning("old", b.do(cleanupOf()).want(drift.ExitOK, "old.service: it was adopted, and keeps running"))
@@ -241,6 +250,7 @@ func TestACleanupEndsTheNoteAboutAnAdoptedUnit(t *testing.T) {
 			if left := b.leftovers(); len(left.Access)+len(left.Dropped) > 0 {
 				b.t.Errorf("the note outlasts the cleanup: %+v", left)
 			}
+			b.do(cleanupOf()).want(drift.ExitOK, "old.service: it was adopted")
 		})
 	}
 }

@@ -151,7 +151,7 @@ func refuseEmpty(cmd *cobra.Command, args []string) error {
 	})
 	if empty != nil {
 		what, _ := pflag.UnquoteUsage(empty)
-		return usage(`--%s "": the value is empty; write a %s, or leave the flag out`, empty.Name, what)
+		return usage(`--%s "": the value is empty; write the %s, or leave the flag out`, empty.Name, what)
 	}
 	if _, is := cmd.Annotations[takesCommand]; is { // another program may need an empty argument
 		args, _ = controller.CutCommand(args, cmd.ArgsLenAtDash())

@@ -151,7 +151,7 @@ func (a Applied) WriteCleanup(dir, hostName string, logs []*journal.Log, resourc
 	}
 	dropped = slices.DeleteFunc(dropped, func(t *thing) bool { return c.takeover(t, declared) != "" })
 	free := a.withoutObstacles(c, dropped)
-	if err := a.listUnnamed(c, dropped, adopted, a.removableIfNamed(c, free, adopted, unchanged)); err != nil {
+	if err := a.listUnnamed(c, dropped, free, adopted, a.removableIfNamed(c, free, adopted, unchanged)); err != nil {
 		return nil, err
 	}
 
@@ -164,8 +164,10 @@ func (a Applied) WriteCleanup(dir, hostName string, logs []*journal.Log, resourc
 }
 
 // listUnnamed lists those dropped things that the user has not named, unless a cleanup has removed
-// them. removable has the ids of those that would go.
-func (a Applied) listUnnamed(c *Cleanup, dropped []*thing, adopted map[string]baseline.Thing, removable []string) error {
+// them and they have not come back. free has those without obstacles, and removable the ids of those
+// that would go.
+func (a Applied) listUnnamed(c *Cleanup, dropped, free []*thing, adopted map[string]baseline.Thing, removable []string,
+) error {
 	if len(dropped) == 0 {
 		return nil
 	}
@@ -175,12 +177,24 @@ func (a Applied) listUnnamed(c *Cleanup, dropped []*thing, adopted map[string]ba
 	}
 
 	for _, t := range dropped {
-		wasRemoved := adopted[t.id].Listed && x.Removed[t.id] && !t.Kind.IsPath() // a path is known to exist
+		wasRemoved := adopted[t.id].Listed && x.Removed[t.id] && !x.isBack(t, slices.Contains(free, t))
 		if !wasRemoved && !slices.Contains(a.Named, t.id) {
 			c.Adopted.add(t.id, c.whyAdoptedStays(t, slices.Contains(removable, t.id)))
 		}
 	}
 	return nil
+}
+
+// isBack reports whether an adopted thing that a run has removed is there again, as after an undo.
+func (x *appliedIndex) isBack(t *thing, isAsDeclared bool) bool {
+	switch {
+	case t.Kind.IsPath():
+		return true // it is known to exist
+	case t.Kind == drift.Unit || t.Kind == drift.Package: // these are not compared with their declaration
+		entry, isKnown := x.Things[t.indexKey()]
+		return isKnown && entry.PrunedBy == ""
+	}
+	return isAsDeclared
 }
 
 // markListed ends the note of checks about the adopted resources that a cleanup has reported.

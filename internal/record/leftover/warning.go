@@ -109,8 +109,8 @@ func (a Access) remedy(command func(name string) string) string {
 	case a.IsUnit && a.EndedBy != "":
 		return "to stop it, run " + command(a.EndedBy)
 	case a.IsUnit:
-		return "to stop it, declare it with state: stopped and enabled: false, and apply; to keep it, run " +
-			command(Cleanup)
+		return "to stop it, declare it with state: stopped and enabled: false, and apply, or if it was adopted, run " +
+			command(Cleanup) + " --adopted " + tool.ShellQuote(a.ID) + "; to keep it, run " + command(Cleanup)
 	case a.HeldBy != "":
 		return "to take it from running processes, run loginctl terminate-user " + tool.ShellQuote(a.HeldBy) +
 			", and restart the user's services"

@@ -62,6 +62,7 @@ func TestSSHCleanupOfAdoptedResources(t *testing.T) {
 		m.operator(0, in+"gyrum ssh undo --auto-confirm"+state)
 		m.await("curl -s localhost:8081")
 		m.prints(probe, "old active\n/usr/bin/make\n9000")
+		m.operator(0, in+"gyrum ssh cleanup --dry-run"+state, unit, "package:make", "systemd_unit:stays.service")
 		history := m.operator(0, in+"gyrum ssh history -v"+state)
 		if strings.Count(history, `who claims to be "ann@example.org"`) != 3 {
 			m.t.Errorf("the apply, the cleanup or the undo lacks the claim: %s", history)
