@@ -54,6 +54,7 @@ func (e *Engine) Apply(ctx context.Context, o ApplyOptions) (*apply.Result, erro
 		Settings: o.Settings,
 	}
 	options.Origin.Catalog = cmp.Or(options.Origin.Catalog, e.catalog.ID())
+	options.OmitsHealthCommands = options.OmitsHealthCommands || !o.RunsHealthCommands
 	if o.KeepsLastWayIn {
 		options.LocksOut = e.Judge().IsLockedOutAfter
 	}

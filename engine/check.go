@@ -154,6 +154,7 @@ func (e *Engine) planOptions(ctx context.Context, o CheckOptions) plan.Options {
 		Target: e.target, Selection: e.withIgnored(o.Selection), Types: e.types(), Simulate: o.Simulate,
 		StateDir: e.config.StateDir, Clock: e.config.Clock, Random: e.config.Random,
 		Accepted: e.declared.AcceptedDifferences(), IsOverruled: e.isOverruled,
+		OmitsHealthCommands: e.config.Partial || e.config.Image || e.patch != nil,
 	}
 	e.Pruner().Shape(&options)
 

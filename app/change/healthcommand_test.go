@@ -1,6 +1,7 @@
 package change_test
 
 import (
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -222,4 +223,102 @@ func TestAValueInAHealthCommandStaysText(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestACorrectedHealthCommandRestartsNothing(t *testing.T) {
+	onMachine(t, func(b *bench) {
+		b.probe(host.CommandOutcome{Exit: 127})
+		b.declare(probedSite(wrong, "ask"))
+		b.do(apply()).want(drift.ExitError, "fails its health probe")
+
+		b.declare(probedSite(wrong, "ask, timeout: 5s"))
+		if _, unhealthy := b.checked(); unhealthy != 1 {
+			t.Error("another timeout has ended the failure")
+		}
+		b.declare(probedSite(wrong, "corrected"))
+		if report, unhealthy := b.checked(); len(report.Items)+unhealthy > 0 {
+			t.Errorf("the failure stays: %+v", report.Items)
+		}
+	})
+}
+
+func TestADoctorReportsThePresentResultOfAHealthCommand(t *testing.T) {
+	onMachine(t, func(b *bench) {
+		b.probe(host.CommandOutcome{Exit: 1})
+		b.declareWith(keepsOutage, probedSite(wrong, "ask"))
+		b.do(apply()).want(drift.ExitError, "fails its health probe")
+
+		e, err := engine.Open(b.Runner(b.catalog, terminal).Config)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer e.Close()
+		examine := func(when string, want int) {
+			t.Helper()
+			found := e.Judge().RunHealthCommands(b.t.Context(), e.Judge().ProbeUnits(b.t.Context(), false))
+			if len(found) != want {
+				t.Errorf("%s: %+v", when, found)
+			}
+		}
+
+		examine("the command fails", 1)
+		b.probe(host.CommandOutcome{})
+		examine("it passes", 0)
+		if err := b.Units.Set(changetest.App, false); err != nil {
+			t.Fatal(err)
+		}
+		examine("it passes, but the unit is down", 1)
+	})
+}
+
+func TestOnlyAChangeThatRunsAHealthCommandShowsIt(t *testing.T) {
+	onMachine(t, func(b *bench) {
+		shows := func(when string, report *drift.Report, want bool) {
+			t.Helper()
+			at := slices.IndexFunc(report.Items, func(it drift.Item) bool { return it.Action.Verb == drift.Start })
+			if at < 0 || strings.Contains(report.Items[at].Note, "health command") != want {
+				t.Errorf("%s: %+v", when, report.Items)
+			}
+		}
+
+		b.declare(probedSite("first", "ask"))
+		shows("an apply", b.do(apply()).want(drift.ExitOK).Result.Executed, true)
+		b.declare(probedSite("second", "ask"))
+		shows("the agent", b.doWith(b.Runner(b.catalog, "unit"), apply()).want(drift.ExitOK).Result.Executed, false)
+
+		planned := undoOf("last")
+		planned.DryRun = true
+		shows("the plan of an undo", b.do(planned).Plan, false)
+		shows("an undo", b.do(undoOf("last")).want(drift.ExitOK).Result.Executed, false)
+	})
+}
+
+func TestANetworkProbeDoesNotStandForTheCommand(t *testing.T) {
+	executed := &drift.Report{Items: []drift.Item{{
+		Resource: drift.ResourceRef{Type: "systemd_unit", ID: "systemd_unit:mail.service"},
+		Declared: []byte(`{"health":{"tcp":25,"run":"ask"}}`),
+		Action:   drift.Action{Verb: drift.Start}, Result: &drift.Result{Status: drift.Applied},
+	}}}
+	got := strings.Join(text.Proved(executed, &drift.Report{}), ", ")
+	if got != "mail started, network probe of mail passed" {
+		t.Error(got)
+	}
+}
+
+func TestAHostIsWorseOnlyIfItsHealthCommandHasPassed(t *testing.T) {
+	for before, isWorse := range map[string]bool{"first": true, wrong: false} {
+		onMachine(t, func(b *bench) {
+			b.declare(changetest.Site(before))
+			b.do(apply()).want(drift.ExitOK)
+
+			b.probe(host.CommandOutcome{Exit: 127})
+			inputs := strings.Replace(probedSite(wrong, "ask"), `restart_on: [`, `restart_on: ["file:`+motd+`", `, 1)
+			b.declare(changetest.File(motd, "new"), inputs)
+			done := b.do(apply()).want(drift.ExitError).Result
+			got := text.Style{}.Verdict(done.Executed, done.After, text.Options{})
+			if strings.Contains(got, "worse than before") != isWorse || !strings.Contains(got, "doctor --run-probes") {
+				t.Errorf("after %s:\n%s", before, got)
+			}
+		})
+	}
 }

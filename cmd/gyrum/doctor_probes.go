@@ -2,7 +2,6 @@ package main
 
 import (
 	"os"
-	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -42,16 +41,5 @@ func (p *program) withHealthCommands(cmd *cobra.Command, e *engine.Engine, found
 		}
 		return found
 	}
-
-	for _, failed := range e.Judge().RunHealthCommands(cmd.Context()) {
-		at := slices.IndexFunc(found, func(f doctor.Finding) bool {
-			return f.Kind == failed.Kind && f.Subject == failed.Subject
-		})
-		if at < 0 {
-			found = append(found, failed)
-		} else {
-			found[at] = failed
-		}
-	}
-	return found
+	return e.Judge().RunHealthCommands(cmd.Context(), found)
 }

@@ -131,7 +131,7 @@ type Prober interface {
 
 func (r liveReader) Probe(ctx context.Context, res *drift.Resource, wait bool) (string, error) {
 	if !wait { // the action that waits ends that record
-		if why, err := failedprobes.Why(r.own, r.cfg.StateDir, res); why != "" || err != nil {
+		if why, err := failedprobes.Why(ctx, r.own, r.cfg.StateDir, res); why != "" || err != nil {
 			return why, err
 		}
 	}

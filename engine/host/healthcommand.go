@@ -97,6 +97,6 @@ func lastLines(o CommandOutput) []string {
 }
 
 // RecordHealthCommand records whether the health command of a resource counts as failed.
-func (w *Writer) RecordHealthCommand(id string, hasFailed bool) error {
-	return failedprobes.Set(w.own, w.r.cfg.StateDir, id, hasFailed)
+func (w *Writer) RecordHealthCommand(res *drift.Resource, hasFailed bool) error {
+	return failedprobes.Set(w.own, w.r.cfg.StateDir, res, hasFailed)
 }

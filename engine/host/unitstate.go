@@ -99,7 +99,7 @@ func (r *Reader) unit(ctx context.Context, q unitRequest) (unitReply, error) {
 		r.addImplied(ctx, res, &s)
 	}
 	if err == nil && s.Unhealthy == "" && s.ActiveState == "active" {
-		s.Unhealthy, err = failedprobes.Why(r.own, r.cfg.StateDir, res)
+		s.Unhealthy, err = failedprobes.Why(ctx, r.own, r.cfg.StateDir, res)
 	}
 	declared := func(name string) bool { return r.resources[res.Type+":"+name] != nil }
 	s.UndeclaredTriggers = slices.DeleteFunc(slices.Clone(s.TriggeredBy), declared)

@@ -55,12 +55,21 @@ func (h Host) probeUnit(ctx context.Context, res *drift.Resource, end time.Time)
 
 // failsProbe returns the finding about a unit or a project, with the lines that say why it fails.
 func (h Host) failsProbe(ctx context.Context, res *drift.Resource, why ...string) doctor.Finding {
+	name := probeSubject(res)
 	if livestate.IsProject(res) {
-		return doctor.Finding{Kind: verdict.Probe, Subject: res.ID, What: res.ID + doctor.FailsProbe, Details: why,
+		return doctor.Finding{Kind: verdict.Probe, Subject: name, What: name + doctor.FailsProbe, Details: why,
 			Next: "docker compose --project-directory " + tool.ShellQuote(res.Text("path")) + " logs"}
 	}
-	_, name := res.Owned()
 	log := unitlog.Latest(ctx, name, func(text string) string { return h.Reader.Hide(ctx, text) })
 	return doctor.Finding{Kind: verdict.Probe, Subject: name, What: name + doctor.FailsProbe,
 		Details: slices.Concat(why, log), Next: "journalctl -u " + tool.ShellQuote(name)}
+}
+
+// probeSubject returns the id of a project, or the name of a unit.
+func probeSubject(res *drift.Resource) string {
+	if livestate.IsProject(res) {
+		return res.ID
+	}
+	_, name := res.Owned()
+	return name
 }

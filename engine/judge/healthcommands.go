@@ -7,11 +7,13 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"gyrum.ai/engine/containers"
 	"gyrum.ai/engine/doctor"
 	"gyrum.ai/engine/host"
 	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/effect/failedprobes"
 	"gyrum.ai/internal/manifest/declares"
 	"gyrum.ai/internal/record/outcome"
 	"gyrum.ai/internal/record/verdict"
@@ -68,9 +70,9 @@ func (h Host) commandsBefore(ctx context.Context, plan *drift.Report) []healthCo
 }
 
 // forgetFailedCommand follows each start of a service, also one after which no command is run.
-func (h Host) forgetFailedCommand(id string) {
+func (h Host) forgetFailedCommand(it drift.Item) {
 	if h.hasVerdict() {
-		h.LogError(h.writer().RecordHealthCommand(id, false))
+		h.LogError(h.writer().RecordHealthCommand(new(h.Resource.OfItem(it)), false))
 	}
 }
 
@@ -111,10 +113,14 @@ func (h Host) reportCommands(ctx context.Context, commands []healthCommand, afte
 		f := h.failsProbe(ctx, &c.Resource, c.failure.Lines...)
 		found := verdict.Finding{Kind: f.Kind, Subject: f.Subject, Resource: c.ID, Text: f.What, Log: f.Details}
 		after.Verdict.Findings = append(after.Verdict.Findings, found)
-		after.Verdict.Result = verdict.Worse
+		if c.passedBefore {
+			after.Verdict.Result = verdict.Worse
+		} else if after.Verdict.Result == verdict.Good { // the command itself may be wrong
+			after.Verdict.Result = verdict.Unknown
+		}
 		after.Verdict.Fails = true
 		first = cmp.Or(first, errors.New(f.What))
-		h.LogError(h.writer().RecordHealthCommand(c.ID, true))
+		h.LogError(h.writer().RecordHealthCommand(&c.Resource, true))
 	}
 	return first
 }
@@ -132,9 +138,9 @@ func (h Host) HealthCommands() (found []drift.Resource) {
 	return found
 }
 
-// RunHealthCommands runs each of HealthCommands once, and returns a finding for each that fails.
-// Only a doctor that a person has started may call it.
-func (h Host) RunHealthCommands(ctx context.Context) (found []doctor.Finding) {
+// RunHealthCommands runs each of HealthCommands once, and brings some findings up to date with the
+// results. Only a doctor that a person has started may call it.
+func (h Host) RunHealthCommands(ctx context.Context, found []doctor.Finding) []doctor.Finding {
 	var commands []healthCommand
 	for _, res := range h.HealthCommands() {
 		commands = append(commands, healthCommand{Resource: res})
@@ -142,8 +148,17 @@ func (h Host) RunHealthCommands(ctx context.Context) (found []doctor.Finding) {
 
 	h.runCommands(ctx, commands, false)
 	for _, c := range commands {
+		at := slices.IndexFunc(found, func(f doctor.Finding) bool {
+			return f.Kind == verdict.Probe && f.Subject == probeSubject(&c.Resource)
+		})
+		if at >= 0 { // it may rest on a recorded failure
+			found = slices.Delete(found, at, at+1)
+		}
+
 		if c.failure != nil {
 			found = append(found, h.failsProbe(ctx, &c.Resource, c.failure.Lines...))
+		} else if at >= 0 {
+			found = append(found, h.probeUnit(failedprobes.AfterPass(ctx), &c.Resource, time.Now())...)
 		}
 	}
 	return found

@@ -51,7 +51,7 @@ func (j *Run) record(it drift.Item) {
 	j.processed = append(j.processed, it)
 	if it.Action.Verb == drift.Start && it.WasBegun() {
 		j.change.Started = append(j.change.Started, it.Resource.ID)
-		j.host.forgetFailedCommand(it.Resource.ID)
+		j.host.forgetFailedCommand(it)
 	}
 	switch it.Result.Status {
 	case drift.Applied:

@@ -120,6 +120,8 @@ type Options struct {
 	Origins func(ctx context.Context, prior PriorState, checked []*Step)
 	// Running reports whether an apply is under way. It is the kernel's lock file when nil.
 	Running journal.Peeker
+	// OmitsHealthCommands is set if the execution of the plan runs none, so that no item shows one.
+	OmitsHealthCommands bool
 	// Simulate plays the plan on a model of the host and notes where it would not converge.
 	Simulate bool
 	// Clock is time.Now when nil. Its times must carry a monotonic reading, or durations are wrong after a clock change.

@@ -20,8 +20,9 @@ type Plan struct {
 	// Checked are the resources that the plan looked at.
 	Checked []drift.Resource
 
-	host     string
-	accepted drift.Accepted
+	host                string
+	accepted            drift.Accepted
+	omitsHealthCommands bool
 }
 
 // Acts reports whether an apply of the plan would change the host.
@@ -65,7 +66,7 @@ func Make(ctx context.Context, o *Options, observer Observer) (*Plan, error) {
 	noteWritersBeneath(steps)
 	o.addWarnings(steps)
 	p := &Plan{Steps: order(steps, &o.Target), Prior: <-prior, Checked: resources, host: o.Target.Host}
-	p.accepted = o.Accepted
+	p.accepted, p.omitsHealthCommands = o.Accepted, o.OmitsHealthCommands
 	findReplacements(steps)
 	keepForSkipped(ctx, o, observer, p.Steps)
 	retireLate(p.Steps)

@@ -63,7 +63,8 @@ func (p *Plan) Items(steps []*Step) []drift.Item {
 		if it.Pruned != "" && s.Acts() {
 			it.Reason.Text, it.Origin = "pruned, because catalog.yaml has prune: true", drift.OriginDropped
 		}
-		if argv := declares.HealthCommand(&s.Resource); argv != nil && it.Action.Verb == drift.Start {
+		argv := declares.HealthCommand(&s.Resource)
+		if argv != nil && it.Action.Verb == drift.Start && !p.omitsHealthCommands {
 			it.Note = JoinNotes(it.Note, "health command: "+tool.ShellWords(argv))
 		}
 		for _, cut := range interrupted[it.Resource.ID] {

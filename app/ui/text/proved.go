@@ -15,7 +15,7 @@ import (
 func Proved(executed, after *drift.Report) (proofs []string) {
 	proofs = summarize(after.Passed, "passed", "tests")
 	services := map[string][]string{}
-	var healthy []string
+	var healthy, reached []string
 	for _, it := range executed.Items {
 		done := serviceChange(it)
 		if done == "" || !wasApplied(it) {
@@ -25,13 +25,17 @@ func Proved(executed, after *drift.Report) (proofs []string) {
 		if !slices.Contains(services[done], service) {
 			services[done] = append(services[done], service)
 		}
-		if declaresHealth(it) && !slices.Contains(healthy, service) {
+		switch network, command := probesOf(it); {
+		case network && !command && !slices.Contains(healthy, service):
 			healthy = append(healthy, service)
+		case network && command && !slices.Contains(reached, "network probe of "+service):
+			reached = append(reached, "network probe of "+service)
 		}
 	}
 	for _, done := range []string{"started", "restarted", "reloaded", "is up"} {
 		proofs = append(proofs, summarize(services[done], done, "services")...)
 	}
+	proofs = append(proofs, summarize(reached, "passed", "network probes")...)
 	switch {
 	case len(healthy) == 1:
 		proofs = append(proofs, "health check passed")
@@ -85,12 +89,12 @@ func serviceChange(it drift.Item) string {
 	return "started"
 }
 
-// declaresHealth reports whether an item has a probe that its action waits for. A health command is
-// among the passed tests, if it was run.
-func declaresHealth(it drift.Item) bool {
+// probesOf reports which parts the health probe of an item has. Its action waits only for the one
+// over the network. The command is among the passed tests, if it was run.
+func probesOf(it drift.Item) (network, command bool) {
 	var declared struct{ Health map[string]json.RawMessage }
 	_ = json.Unmarshal(it.Declared, &declared) // an item need not have it
-	return declared.Health["tcp"] != nil || declared.Health["http"] != nil
+	return declared.Health["tcp"] != nil || declared.Health["http"] != nil, declared.Health["run"] != nil
 }
 
 // CanUndo reports whether some executed items may have changed anything that an undo restores. Commands and successful restarts leave

@@ -8,6 +8,7 @@ import (
 
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/record/outcome"
+	"gyrum.ai/internal/record/verdict"
 	"gyrum.ai/internal/util/advice"
 	"gyrum.ai/internal/util/words"
 )
@@ -231,7 +232,11 @@ func (s Style) broken(b *strings.Builder, after *drift.Report) {
 		if i == 0 && after.Verdict.Result == "worse" {
 			b.WriteString("worse than before:\n")
 		}
-		b.WriteString(s.Finding(f.Text, f.Log, advice.Command("doctor")))
+		next := advice.Command("doctor")
+		if f.Kind == verdict.Probe { // a health command, since the items show the other probes
+			next = advice.Command("doctor", "--run-probes")
+		}
+		b.WriteString(s.Finding(f.Text, f.Log, next))
 	}
 }
 

@@ -3,7 +3,8 @@
 package failedprobes
 
 import (
-	"slices"
+	"context"
+	"fmt"
 
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/manifest/declares"
@@ -13,10 +14,23 @@ import (
 	"gyrum.ai/internal/util/canonical"
 )
 
-// record has the ids of those services. Its file exists only while there is one.
+// record has the digests of the failed commands, by the id of their service. Its file exists only
+// while there is one.
 type record struct {
-	Resources []string `json:"resources"`
+	Commands map[string]string `json:"commands"`
 }
+
+// digestOf identifies the health command of a resource. With other words or another user, it is
+// another probe.
+func digestOf(res *drift.Resource) string {
+	user := canonical.Members(res.Field("health")).Text("user")
+	return canonical.Digest(fmt.Appendf(nil, "%q %q", user, declares.HealthCommand(res)))
+}
+
+type passedKey struct{}
+
+// AfterPass returns a context for a caller that has just seen a command pass. Why then finds nothing.
+func AfterPass(ctx context.Context) context.Context { return context.WithValue(ctx, passedKey{}, true) }
 
 func read(from files.Tree, stateDir string) (failed record, err error) {
 	if !state.FailedProbes.Exists(from, stateDir) {
@@ -30,29 +44,31 @@ func read(from files.Tree, stateDir string) (failed record, err error) {
 }
 
 // Why returns why a resource counts as unhealthy without a run of its command, or "".
-func Why(from files.Tree, stateDir string, res *drift.Resource) (string, error) {
-	if declares.HealthCommand(res) == nil {
+func Why(ctx context.Context, from files.Tree, stateDir string, res *drift.Resource) (string, error) {
+	if declares.HealthCommand(res) == nil || ctx.Value(passedKey{}) != nil {
 		return "", nil
 	}
 	failed, err := read(from, stateDir)
-	if !slices.Contains(failed.Resources, res.ID) {
+	if failed.Commands[res.ID] != digestOf(res) {
 		return "", err
 	}
 	return "its command failed in an earlier apply, and the next apply runs it again", nil
 }
 
 // Set records whether the command of a resource counts as failed.
-func Set(to files.WriteTree, stateDir, id string, hasFailed bool) error {
+func Set(to files.WriteTree, stateDir string, res *drift.Resource, hasFailed bool) error {
 	failed, err := read(to.Tree, stateDir)
 	switch {
-	case err != nil || slices.Contains(failed.Resources, id) == hasFailed:
+	case err != nil || !hasFailed && failed.Commands[res.ID] == "":
 		return err
+	case hasFailed && failed.Commands == nil:
+		failed.Commands = map[string]string{res.ID: digestOf(res)}
 	case hasFailed:
-		failed.Resources = append(failed.Resources, id)
-	case len(failed.Resources) == 1:
+		failed.Commands[res.ID] = digestOf(res)
+	case len(failed.Commands) == 1:
 		return state.FailedProbes.Remove(to, stateDir)
 	default:
-		failed.Resources = slices.DeleteFunc(failed.Resources, func(other string) bool { return other == id })
+		delete(failed.Commands, res.ID)
 	}
 	return state.FailedProbes.WriteWith(to, stateDir, failed, canonical.Marshal)
 }
