@@ -164,8 +164,8 @@ func (a Applied) WriteCleanup(dir, hostName string, logs []*journal.Log, resourc
 }
 
 // listUnnamed lists those dropped things that the user has not named, unless a cleanup has removed
-// them and they have not come back. free has those without obstacles, and removable the ids of those
-// that would go.
+// them and they have not come back. free has those without obstacles, and removable the ids of
+// those that would go.
 func (a Applied) listUnnamed(c *Cleanup, dropped, free []*thing, adopted map[string]baseline.Thing, removable []string,
 ) error {
 	if len(dropped) == 0 {

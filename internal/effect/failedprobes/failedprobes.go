@@ -29,7 +29,8 @@ func digestOf(res *drift.Resource) string {
 
 type passedKey struct{}
 
-// AfterPass returns a context for a caller that has just seen a command pass. Why then finds nothing.
+// AfterPass returns a context for a caller that has just seen a command pass. Why then finds
+// nothing.
 func AfterPass(ctx context.Context) context.Context { return context.WithValue(ctx, passedKey{}, true) }
 
 func read(from files.Tree, stateDir string) (failed record, err error) {

@@ -56,7 +56,8 @@ func TestAMariaDBWhoseRootHasAPassword(t *testing.T) {
 	m.prints(asRoot+`"SELECT COUNT(*) FROM mysql.user WHERE User = 'app'"; ls `+file, "0")
 	run(0, apply)
 
-	// A wrong secret leaves the file alone, and so does a cleanup while the server's resources remain.
+	// A wrong secret leaves the file alone, and so does a cleanup while the server's resources
+	// remain.
 	declare(strings.Replace(login, "root.age", "app.age", 1) + shop)
 	run(1, apply, "the server refuses the secret")
 	declare(shop)
