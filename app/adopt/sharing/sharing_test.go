@@ -127,6 +127,8 @@ func TestRolesThatStayApart(t *testing.T) {
 			"host-roles/lb.yaml": "role: lb\nversion: 1\nvalues: {}\nselections: {all: {role: web}}\nresources:\n" +
 				`  - {for_each: "selection:all", type: directory, path: "/srv/${each:value.name}"}` + "\n"}},
 		"a host with errors": {edit: map[string]string{"hosts/old.yaml": "name: old\nroles: [web]\nlables: {}\n"},
+			reason: "errors for the host old"},
+		"a record that cannot be read": {edit: map[string]string{"hosts/old.yaml": "roles: [web\n"},
 			reason: "the record of old has errors"},
 		"a person's notes": {edit: map[string]string{"host-roles/web-web-2/NOTES.md": "Ask first.\n"},
 			reason: "NOTES.md, which would be lost"},

@@ -232,7 +232,7 @@ func TestAnUndoOfAnOlderRollout(t *testing.T) {
 			f.declare(file(motd, "bob"))
 			later := f.apply().want(drift.ExitOK).rollout()
 
-			f.undo(older).want(drift.ExitRefused, "file:/etc/motd, by root in the apply "+later,
+			f.undo(older).want(drift.ExitRefused, "later work: file:/etc/motd, by root", " in the apply "+later,
 				"run gyrum ssh undo --rollout "+older+" --allow-rollback").changed("")
 			f.undo(older, allowRollback).want(drift.ExitOK)
 			f.wantContents(motd, "", "")

@@ -26,7 +26,7 @@ var (
 	DueLoads = declare(File{Name: "loads-due.json", Format: 1, CheckedBeforeApply: true, MustBeIntact: true,
 		Remedy: "remove it, and reload the services whose files the last applies changed"})
 	FailedProbes = declare(File{Name: "probes-failed.json", Format: 1, CheckedBeforeApply: true, MustBeIntact: true,
-		Remedy: "remove it, and run gyrum doctor"})
+		Remedy: "remove it"})
 	DueValidation = declare(File{Name: "validation-due.json", Format: 1, CheckedBeforeApply: true, MustBeIntact: true,
 		Remedy: "remove it"})
 )
