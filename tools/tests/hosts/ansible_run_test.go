@@ -119,7 +119,7 @@ func TestRunningAnsibleKeepsTheEntriesOfOthers(t *testing.T) {
 	m.Shell("cd /play; for h in web-1 web-2; do gyrum adopt --run --from-ansible shared.yml -i inventory --vault-password-file /run/password " +
 		"--host $h --catalog /root/c >/root/output 2>&1 || { cat /root/output; exit 1; }; done; ! grep -r Sw0rd /root/c")
 	m.fileContains("/root/output", "shares the role shared")
-	m.fileContains("/root/c/hosts/web-2.yaml", "roles: [shared]", "value: 9090")
+	m.fileContains("/root/c/hosts/web-2.yaml", "roles: [shared]", "port: 9090")
 
 	const apply = "gyrum apply --auto-confirm --catalog /root/c --host web-2"
 	m.Shell(`printf '%s\n' '#Ansible: report' '5 * * * * date +\%F >/tmp/report' '@daily mine' >/root/crontab; useradd -m -s /bin/bash ann; crontab -u ann /root/crontab
