@@ -20,7 +20,7 @@ func TestTheClaimIsGitsAddressOrTheLocalUser(t *testing.T) {
 	home := t.TempDir()
 	t.Setenv("HOME", home)
 	t.Setenv("XDG_CONFIG_HOME", home)
-	work := filepath.Join(home, "work")
+	work := filepath.Join(home, "office")
 	if out, err := exec.Command("git", "init", work).CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
@@ -31,8 +31,8 @@ func TestTheClaimIsGitsAddressOrTheLocalUser(t *testing.T) {
 	}
 
 	for name, content := range map[string]string{
-		".gitconfig": "[user]\nemail = ann@home.example\n[includeIf \"gitdir:~/work/\"]\npath = at-work\n",
-		"at-work":    "[user]\nemail = ann@work.example\n",
+		".gitconfig": "[user]\nemail = ann@home.example\n[includeIf \"gitdir:~/office/\"]\npath = at-office\n",
+		"at-office":  "[user]\nemail = ann@work.example\n",
 	} {
 		if err := os.WriteFile(filepath.Join(home, name), []byte(content), 0o644); err != nil {
 			t.Fatal(err)
