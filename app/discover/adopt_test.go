@@ -312,6 +312,11 @@ func TestTake(t *testing.T) {
 		{[]string{"package:nginx", "user:deploy"}, "web", "web: package:nginx user:deploy" + changed},
 		{[]string{"package:nginx", "user:deploy"}, "", "nginx: package:nginx" + changed + ", users: user:deploy"},
 		{[]string{"systemd_unit:app.service"}, "", "app: file:/etc/systemd/system/app.service systemd_unit:app.service"},
+		{[]string{"systemd_unit:app.service", "file:/etc/systemd/system/app.service"}, "r",
+			"r: file:/etc/systemd/system/app.service systemd_unit:app.service"},
+		{[]string{"file:/etc/systemd/system/app.service", "systemd_unit:app.service"}, "r",
+			"r: file:/etc/systemd/system/app.service systemd_unit:app.service"},
+		{[]string{"file:/etc/nginx/mime.types", "file:/etc/nginx/mime.types"}, "r", "r: file:/etc/nginx/mime.types"},
 		{[]string{"directory:/etc/nginx"}, "", "nginx: directory:/etc/nginx"},
 	} {
 		roles, err := adoptSome(t, m, test.ids, test.role, Declared{})

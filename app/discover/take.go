@@ -136,7 +136,7 @@ func (p *proposal) takeUnit(name string) (*Role, []Resource, error) {
 	stem, _, _ := strings.Cut(strings.TrimSuffix(name, filepath.Ext(name)), "@")
 	r := p.role(stem, p.m.describe(u))
 	r.noteFailure(u)
-	if f := p.m.look(u.file); u.local() && f != nil {
+	if f := p.m.look(u.file); u.local() && f != nil && p.owner(f.path) == nil {
 		r.addFile(p.m, f)
 	}
 	return r, []Resource{x}, nil
@@ -177,6 +177,10 @@ func (p *proposal) takeFile(path string) (*Role, []Resource, error) {
 		return nil, nil, fmt.Errorf("%s is compiled from %s; adopt file:%[2]s, which adds the command that compiles it", f.path, source)
 	}
 	r := p.roleFor(f)
+	if earlier := p.owner(f.path); earlier != nil { // it was named twice, or came with its unit
+		r = earlier
+		r.Resources = slices.DeleteFunc(r.Resources, func(x Resource) bool { return x.path() == f.path })
+	}
 	r.addFile(p.m, f)
 	return r, nil, nil
 }
