@@ -82,7 +82,7 @@ func TestAnOutageIsUndone(t *testing.T) {
 	})
 	withSite("a key that has left the agent is not blamed on the host", "undo_on: lockout", func(m *managed) {
 		m.temporarily("/etc/ssh/sshd_config.d/a.conf", "PasswordAuthentication yes")
-		m.Shell("systemctl reload ssh; mv /home/op/.ssh/id_ed25519 /home/op/key")
+		m.Shell(reloadSSHD + "; mv /home/op/.ssh/id_ed25519 /home/op/key")
 		defer m.Shell("mv /home/op/key /home/op/.ssh/id_ed25519")
 		m.resources(`
 		- {type: file, path: /etc/harmless, content: new}

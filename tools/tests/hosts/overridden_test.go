@@ -48,7 +48,7 @@ func TestSSHDUsesADeclarationOrTheHostIsNotInSync(t *testing.T) {
 		service   = `- {type: systemd_unit, name: ssh.service, state: started, reload_on: ["file:` + main + `"]}` + "\n"
 		passwords = "- {type: line, path: " + main + ", key: pw, line: PasswordAuthentication no}\n" + service
 		match     = "printf 'Match User guest\\n  X11Forwarding no\\n' >>" + main
-		reload    = "; systemctl reload ssh"
+		reload    = "; " + reloadSSHD
 		login     = "ssh -i /root/key -o BatchMode=yes -o StrictHostKeyChecking=no -o KexAlgorithms=curve25519-sha256 "
 	)
 	uses := func(m *managed, user, setting string) {

@@ -39,7 +39,7 @@ func bootForProblems(t *testing.T) *managed {
 	options.Recipe.Installed = append(options.Recipe.Installed, "sudo", "acl")
 	m := bootWithEmptyCatalog(t, "t", options)
 	m.Shell(sshSetup + "\n" + makePairs)
-	m.Shell(`sed -i 's|/etc/ssh/keys|.ssh/authorized_keys &|' /etc/ssh/sshd_config.d/test.conf; systemctl reload ssh
+	m.Shell(`sed -i 's|/etc/ssh/keys|.ssh/authorized_keys &|' /etc/ssh/sshd_config.d/test.conf; ` + reloadSSHD + `
 		ssh-keygen -q -t ed25519 -N '' -f /root/old
 		install -d -o plain /home/plain/.ssh; install -o plain -m 600 /root/old.pub /home/plain/.ssh/authorized_keys
 		DEBIAN_FRONTEND=noninteractive apt-get install -qq --no-install-recommends postfix

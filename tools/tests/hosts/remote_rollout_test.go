@@ -202,7 +202,7 @@ func oldCheckoutIsRefused(p canaryPair) {
 	// A cleanup counts like an apply.
 	p.t.operator(0, git+"cd ~/old; git pull -q; cd ~/new; sed -i /srv.key/d host-roles/t.yaml; git commit -qam drop; gyrum ssh cleanup --auto-confirm t")
 	p.t.operator(3, "cd ~/old; "+apply, "lacks commit", "file:/srv/key on t")
-	p.t.Shell("systemctl reload ssh") // the cleanup has also removed the drop-in of an earlier case
+	p.t.Shell(reloadSSHD) // the cleanup has also removed the drop-in of an earlier case
 
 	p.t.resources("- {type: file, path: /srv/access, content: loose}")
 	p.t.operator(0, apply, "cannot verify", "not in a git checkout")

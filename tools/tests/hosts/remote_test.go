@@ -22,6 +22,12 @@ printf 'AuthorizedKeysFile /etc/ssh/keys\nPasswordAuthentication no\nKexAlgorith
 printf 'StrictHostKeyChecking accept-new\nLogLevel ERROR\n' >/etc/ssh/ssh_config.d/test.conf
 systemctl restart ssh`
 
+// reloadSSHD reloads sshd and waits until it listens again. systemctl returns as soon as it has sent
+// the signal, and the port is closed while sshd executes itself. The new sshd writes its pid file
+// after it has opened the port.
+const reloadSSHD = "rm -f /run/sshd.pid; systemctl reload ssh; " +
+	"timeout 60 sh -c 'until test -s /run/sshd.pid; do sleep .05; done'"
+
 // bootSSH starts a host with sshd and sudo that can be its own controller. network may be nil.
 func bootSSH(t testing.TB, name string, recipe realhost.Recipe, network *realhost.Network) *managed {
 	t.Helper()

@@ -102,7 +102,7 @@ func (m *managed) createsRealHomes() {
 - {type: ssh_key, user: jim, name: laptop, key: "` + key + `"}
 - {type: file, path: /srv/people/jim/notes, content: hello, owner: jim}
 - {type: user, name: old, create_home: true}`
-	m.Shell("sed -i 's|/etc/ssh/keys|.ssh/authorized_keys &|' /etc/ssh/sshd_config.d/test.conf; systemctl reload ssh")
+	m.Shell("sed -i 's|/etc/ssh/keys|.ssh/authorized_keys &|' /etc/ssh/sshd_config.d/test.conf; " + reloadSSHD)
 
 	m.resources(role)
 	plan := m.operator(1, "gyrum ssh check")

@@ -51,7 +51,7 @@ var subjects = []subject{
 		load: "cp /etc/table /srv/table.db", ask: "cat /srv/table.db",
 	},
 	{
-		name: "ssh", path: keyFile, load: "systemctl reload ssh",
+		name: "ssh", path: keyFile, load: reloadSSHD,
 		ask: `for key in /srv/key?; do ssh -q -o BatchMode=yes -o StrictHostKeyChecking=no -o KexAlgorithms=curve25519-sha256 -i $key ann@127.0.0.1 echo ${key#/srv/key}; done`,
 	},
 }
