@@ -177,7 +177,8 @@ resources:
 		laptop.answers("ssh ops@"+address+" id -un", "ops")
 	}
 
-	server.Shell(`echo 'PasswordAuthentication yes' >/etc/ssh/sshd_config.d/00-hardening.conf; sed -i /^Include/d /etc/ssh/sshd_config
+	server.Shell(`echo 'PasswordAuthentication yes' >/etc/ssh/sshd_config.d/00-hardening.conf
+		sed -i /^Include/d /etc/ssh/sshd_config
 		` + reloadSSHD + `
 		echo ':80' >/etc/caddy/Caddyfile; systemctl restart caddy; systemctl disable -q --now apt-daily-upgrade.timer
 		echo 'APT::Periodic::Enable "0";' >/etc/apt/apt.conf.d/zz-auto-updates
