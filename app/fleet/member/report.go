@@ -251,27 +251,6 @@ func content(r message.Report) (string, error) {
 	return canonical.Digest(raw), err
 }
 
-// diffs returns the lines that the items would change. It compares only what is new.
-func (m *Member) diffs(ctx context.Context, e *engine.Engine, items []drift.Item, changes map[string]string) map[string]string {
-	shown := map[string]string{}
-	next := map[string]string{}
-	for _, it := range items {
-		digest := changes[it.Resource.ID]
-		if digest == "" {
-			continue
-		}
-		lines, known := m.compared[digest]
-		if !known {
-			lines = m.Diff(ctx, e, it)
-		}
-		if next[digest] = lines; lines != "" {
-			shown[it.Resource.ID] = lines
-		}
-	}
-	m.compared = next
-	return shown
-}
-
 // found returns in a word what a check has found.
 func found(known *status.Status, answers []message.Answer) string {
 	if slices.ContainsFunc(answers, func(a message.Answer) bool { return a.Ongoing }) {

@@ -35,7 +35,8 @@ var pages = func() map[string]*template.Template {
 	names, _ := fs.Glob(pageFiles, "pages/*.html")
 	for _, name := range names {
 		short := strings.TrimSuffix(strings.TrimPrefix(name, "pages/"), ".html")
-		all[short] = template.Must(template.New(short+".html").Funcs(functions).ParseFS(pageFiles, "pages/layout.html", "pages/rollout.html", name))
+		files := []string{"pages/layout.html", "pages/rollout.html", "pages/diff.html", name}
+		all[short] = template.Must(template.New(short+".html").Funcs(functions).ParseFS(pageFiles, files...))
 	}
 	return all
 }()

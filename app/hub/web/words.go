@@ -2,7 +2,6 @@ package web
 
 import (
 	"bytes"
-	"cmp"
 	"fmt"
 	"html/template"
 	"strings"
@@ -93,25 +92,6 @@ func capital(text string) string {
 	return string(unicode.ToUpper(first)) + text[n:]
 }
 
-// summary returns in a few words what would be done.
-func summary(c *view.Change) string {
-	if c.Blocked != "" {
-		return c.Blocked
-	}
-	if n := changed(c.Diff); n > 0 {
-		return words.Count(n, "changed line")
-	}
-	var parts []string
-	for _, x := range c.Changes {
-		text := x.What
-		if x.From != "" {
-			text += " " + x.From + " →"
-		}
-		parts = append(parts, strings.TrimSpace(text+" "+x.To))
-	}
-	return cmp.Or(strings.Join(parts, ", "), c.Reason.Text)
-}
-
 func cause(c *view.Change) string {
 	if c.Origin == drift.OriginBoth || c.Origin == drift.OriginUnknown { // Cause has no value for these
 		return drift.DescribeOrigin(c.Origin)
@@ -135,33 +115,6 @@ type titledEvents struct {
 
 func titled(title, id string, events []view.Event) titledEvents {
 	return titledEvents{title, id, events}
-}
-
-type diffLine struct{ Class, Text string }
-
-func diffLines(diff string) []diffLine {
-	var out []diffLine
-	for line := range strings.SplitSeq(strings.TrimRight(diff, "\n"), "\n") {
-		class := ""
-		if line != "" {
-			class = map[byte]string{'+': "a", '-': "d", '@': "h"}[line[0]]
-		}
-		out = append(out, diffLine{class, line})
-	}
-	return out
-}
-
-func changed(diff string) int {
-	n := 0
-	if diff == "" {
-		return 0
-	}
-	for _, l := range diffLines(diff) {
-		if l.Class == "a" || l.Class == "d" {
-			n++
-		}
-	}
-	return n
 }
 
 // visible replaces hidden characters, apart from those that end a line or separate columns.

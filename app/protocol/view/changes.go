@@ -8,12 +8,42 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"gyrum.ai/app/protocol/message"
 	"gyrum.ai/engine/status"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/util/lazy"
 )
+
+// Change is one thing that differs in the same way on some hosts.
+type Change struct {
+	// Key identifies the change with its description. It stays the same as long as hosts need the change.
+	Key string `json:"key"`
+	// Digest is the change digest. It is empty if nothing can be applied.
+	Digest   string            `json:"digest,omitempty"`
+	Resource drift.ResourceRef `json:"resource"`
+	Role     string            `json:"role"`
+	Verb     drift.Verb        `json:"verb"`
+	Severity drift.Severity    `json:"severity"`
+	Reason   drift.Reason      `json:"reason"`
+	// Changes lists what an apply would do.
+	Changes []drift.Change `json:"changes,omitempty"`
+	Blocked string         `json:"blocked,omitempty"`
+	Note    string         `json:"note,omitempty"`
+	// Interrupts is set if something stops that may be in use.
+	Interrupts bool `json:"interrupts,omitempty"`
+	// BecauseOf lists the resources whose changes make this one necessary.
+	BecauseOf []string `json:"because_of,omitempty"`
+	// Diff has the lines that would change in a file.
+	Diff  string       `json:"diff,omitempty"`
+	Cause status.Cause `json:"cause,omitempty"`
+	// Origin is that of the items. Hosts on which the resource was edited have a change of their own.
+	Origin string `json:"origin,omitempty"`
+	// Since is when the first of the hosts began to differ.
+	Since time.Time `json:"since,omitzero"`
+	Hosts []string  `json:"hosts"`
+}
 
 // ChangesOf returns the items of a report as changes of its host, in their order. Equal changes of different hosts have the same Key.
 func ChangesOf(r *message.Report) []Change {

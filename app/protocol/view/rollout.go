@@ -2,10 +2,63 @@ package view
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"gyrum.ai/app/protocol/approval"
 )
+
+// Rollout is an approval with what became of it on each host.
+type Rollout struct {
+	ID string `json:"id"`
+	// Record has the state, and Text what was signed. People are those who have signed.
+	Record approval.Record `json:"record"`
+	Text   approval.Text   `json:"text"`
+	People []string        `json:"people"`
+	// Started is when the last signature was made, and Finished when the rollout was done or stopped. Each is zero until then.
+	Started  time.Time `json:"started,omitzero"`
+	Finished time.Time `json:"finished,omitzero"`
+	// CanSign has those who may still sign, if the approval waits for somebody.
+	CanSign  []string            `json:"can_sign,omitempty"`
+	Progress []approval.Progress `json:"progress"`
+	// Restored has the hosts that have undone the rollout, or tried to.
+	Restored []Restoration `json:"restored,omitempty"`
+	// LeftOut is what the approval selected but could not change when it was signed.
+	LeftOut []Omission `json:"left_out,omitempty"`
+}
+
+// Changed returns how many hosts the rollout has changed, including those that then failed.
+func (r *Rollout) Changed() (n int) {
+	for _, p := range r.Progress {
+		if p.Changed || p.Result == approval.Good {
+			n++
+		}
+	}
+	return n
+}
+
+// Unverified returns how many changed hosts have not passed their soak.
+func (r *Rollout) Unverified() (n int) {
+	for _, p := range r.Progress {
+		if p.Unverified {
+			n++
+		}
+	}
+	return n
+}
+
+// Failure returns the first host that failed, or nil.
+func (r *Rollout) Failure() *approval.Progress {
+	if i := slices.IndexFunc(r.Progress, func(p approval.Progress) bool { return p.Result == approval.Failed }); i >= 0 {
+		return &r.Progress[i]
+	}
+	return nil
+}
+
+// Includes reports whether a change is part of the rollout.
+func (r *Rollout) Includes(c Change) bool {
+	return slices.ContainsFunc(r.Text.What, func(w approval.What) bool { return w.Digest == c.Digest })
+}
 
 // HostRollout is a rollout with its result on one host.
 type HostRollout struct {

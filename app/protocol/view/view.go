@@ -5,12 +5,10 @@ import (
 	"slices"
 	"time"
 
-	"gyrum.ai/app/protocol/approval"
 	"gyrum.ai/app/protocol/message"
 	"gyrum.ai/app/protocol/release"
 	"gyrum.ai/app/rollout/filter"
 	"gyrum.ai/engine/plan"
-	"gyrum.ai/engine/status"
 	"gyrum.ai/internal/drift"
 )
 
@@ -178,35 +176,6 @@ type Host struct {
 	Note string `json:"note,omitempty"`
 }
 
-// Change is one thing that differs in the same way on some hosts.
-type Change struct {
-	// Key identifies the change with its description. It stays the same as long as hosts need the change.
-	Key string `json:"key"`
-	// Digest is the change digest. It is empty if nothing can be applied.
-	Digest   string            `json:"digest,omitempty"`
-	Resource drift.ResourceRef `json:"resource"`
-	Role     string            `json:"role"`
-	Verb     drift.Verb        `json:"verb"`
-	Severity drift.Severity    `json:"severity"`
-	Reason   drift.Reason      `json:"reason"`
-	// Changes lists what an apply would do.
-	Changes []drift.Change `json:"changes,omitempty"`
-	Blocked string         `json:"blocked,omitempty"`
-	Note    string         `json:"note,omitempty"`
-	// Interrupts is set if something stops that may be in use.
-	Interrupts bool `json:"interrupts,omitempty"`
-	// BecauseOf lists the resources whose changes make this one necessary.
-	BecauseOf []string `json:"because_of,omitempty"`
-	// Diff has the lines that would change in a file.
-	Diff  string       `json:"diff,omitempty"`
-	Cause status.Cause `json:"cause,omitempty"`
-	// Origin is that of the items. Hosts on which the resource was edited have a change of their own.
-	Origin string `json:"origin,omitempty"`
-	// Since is when the first of the hosts began to differ.
-	Since time.Time `json:"since,omitzero"`
-	Hosts []string  `json:"hosts"`
-}
-
 // HostPage is everything that the hub knows of one host.
 type HostPage struct {
 	Host
@@ -224,58 +193,6 @@ type Past struct {
 	ID    uint64    `json:"id"`
 	At    time.Time `json:"at"`
 	Found string    `json:"found"`
-}
-
-// Rollout is an approval with what became of it on each host.
-type Rollout struct {
-	ID string `json:"id"`
-	// Record has the state, and Text what was signed. People are those who have signed.
-	Record approval.Record `json:"record"`
-	Text   approval.Text   `json:"text"`
-	People []string        `json:"people"`
-	// Started is when the last signature was made, and Finished when the rollout was done or stopped. Each is zero until then.
-	Started  time.Time `json:"started,omitzero"`
-	Finished time.Time `json:"finished,omitzero"`
-	// CanSign has those who may still sign, if the approval waits for somebody.
-	CanSign  []string            `json:"can_sign,omitempty"`
-	Progress []approval.Progress `json:"progress"`
-	// Restored has the hosts that have undone the rollout, or tried to.
-	Restored []Restoration `json:"restored,omitempty"`
-	// LeftOut is what the approval selected but could not change when it was signed.
-	LeftOut []Omission `json:"left_out,omitempty"`
-}
-
-// Changed returns how many hosts the rollout has changed, including those that then failed.
-func (r *Rollout) Changed() (n int) {
-	for _, p := range r.Progress {
-		if p.Changed || p.Result == approval.Good {
-			n++
-		}
-	}
-	return n
-}
-
-// Unverified returns how many changed hosts have not passed their soak.
-func (r *Rollout) Unverified() (n int) {
-	for _, p := range r.Progress {
-		if p.Unverified {
-			n++
-		}
-	}
-	return n
-}
-
-// Failure returns the first host that failed, or nil.
-func (r *Rollout) Failure() *approval.Progress {
-	if i := slices.IndexFunc(r.Progress, func(p approval.Progress) bool { return p.Result == approval.Failed }); i >= 0 {
-		return &r.Progress[i]
-	}
-	return nil
-}
-
-// Includes reports whether a change is part of the rollout.
-func (r *Rollout) Includes(c Change) bool {
-	return slices.ContainsFunc(r.Text.What, func(w approval.What) bool { return w.Digest == c.Digest })
 }
 
 // The kinds of events about applies that no approval began.

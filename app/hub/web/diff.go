@@ -1,0 +1,55 @@
+package web
+
+import (
+	"cmp"
+	"strings"
+
+	"gyrum.ai/app/protocol/view"
+	"gyrum.ai/internal/util/words"
+)
+
+// summary returns in a few words what would be done.
+func summary(c *view.Change) string {
+	if c.Blocked != "" {
+		return c.Blocked
+	}
+	if n := changed(c.Diff); n > 0 {
+		return words.Count(n, "changed line")
+	}
+	var parts []string
+	for _, x := range c.Changes {
+		text := x.What
+		if x.From != "" {
+			text += " " + x.From + " →"
+		}
+		parts = append(parts, strings.TrimSpace(text+" "+x.To))
+	}
+	return cmp.Or(strings.Join(parts, ", "), c.Reason.Text)
+}
+
+type diffLine struct{ Class, Text string }
+
+func diffLines(diff string) []diffLine {
+	var out []diffLine
+	for line := range strings.SplitSeq(strings.TrimRight(diff, "\n"), "\n") {
+		class := ""
+		if line != "" {
+			class = map[byte]string{'+': "a", '-': "d", '@': "h"}[line[0]]
+		}
+		out = append(out, diffLine{class, line})
+	}
+	return out
+}
+
+func changed(diff string) int {
+	n := 0
+	if diff == "" {
+		return 0
+	}
+	for _, l := range diffLines(diff) {
+		if l.Class == "a" || l.Class == "d" {
+			n++
+		}
+	}
+	return n
+}
