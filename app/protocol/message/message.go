@@ -133,6 +133,8 @@ type Report struct {
 	Status *status.Status `json:"status,omitempty"`
 	// Resources has the ids of all declared resources, by role.
 	Resources map[string][]string `json:"resources,omitempty"`
+	// States has the state of each of those resources, at the same place. A host of 0.11.0 sends none.
+	States map[string][]string `json:"states,omitempty"`
 	// Items has all that differs, in the order of an apply.
 	Items []drift.Item `json:"items,omitempty"`
 	// Changes has the change digest of each item that would be applied, and Change that of all of them together.
