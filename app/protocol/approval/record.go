@@ -38,6 +38,8 @@ type Record struct {
 	Since time.Time `json:"since"`
 	// Note says who has stopped the rollout, or why it has stopped.
 	Note string `json:"note,omitempty"`
+	// StoppedBy is the person who has stopped the rollout. It is empty if the hub has.
+	StoppedBy string `json:"stopped_by,omitempty"`
 	// People are those who have signed, by the names they had at the time. Hosts do not rely on it.
 	People []string `json:"people,omitempty"`
 	// Results identifies the results that the hub stored when the rollout ended.
@@ -188,5 +190,6 @@ func (r Record) Stop(by string, now time.Time) Record {
 		return r
 	}
 	r.State, r.Note, r.Since = Stopped, "stopped by "+by, now.UTC().Truncate(time.Second)
+	r.StoppedBy = by
 	return r
 }
