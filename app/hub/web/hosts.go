@@ -170,17 +170,32 @@ func (s *Server) ask(r *http.Request, _ *view.Session, in invite.Asking) (any, e
 // admit lets a host in that asks for it. The operator has compared the code that the host shows with the one that belongs to its key.
 func (s *Server) admit(r *http.Request, who *view.Session, in view.Admission) (any, error) {
 	ctx, host := r.Context(), r.PathValue("host")
+	key := cmp.Or(in.Key, r.PostFormValue("key"))
 	var asked invite.Asked
 	revision, err := s.Store.Get(ctx, message.Invites, askPrefix+host, &asked)
+	var joined fleet.Registration
+	_, _ = s.Store.Get(ctx, message.Hosts, host, &joined)                             // most hosts that ask have not joined
+	if key != "" && (joined.Key == key || asked.Key == key && asked.Admitted != "") { // a second click
+		return struct{}{}, nil
+	}
+
 	if err != nil || asked.Key == "" {
 		return nil, refuse(http.StatusNotFound, "%s does not ask to join; run there: gyrum join https://…", host)
 	}
-	if asked.Key != cmp.Or(in.Key, r.PostFormValue("key")) {
+	if asked.Key != key {
 		return nil, refuse(http.StatusConflict, "another machine asks to join as %s now; check its code", host)
 	}
+
 	asked.Admitted = who.Name
-	return struct{}{}, errors.Join(s.Store.Update(ctx, message.Invites, askPrefix+host, asked, revision),
-		s.Store.Record(ctx, view.Event{Kind: "host-admitted", Who: who.Name, Host: host, Text: who.Name + " has let " + host + " in"}))
+	err = s.Store.Update(ctx, message.Invites, askPrefix+host, asked, revision)
+	if errors.Is(err, store.ErrChanged) {
+		return s.admit(r, who, in)
+	}
+	if err != nil {
+		return nil, err
+	}
+	event := view.Event{Kind: "host-admitted", Who: who.Name, Host: host, Text: who.Name + " has let " + host + " in"}
+	return struct{}{}, s.Store.Record(ctx, event)
 }
 
 // asking returns the key of a host that asks to join.
