@@ -121,12 +121,12 @@ func PlanUndo(ctx context.Context, c engine.Config, id string) (out *view.UndoPl
 		if out = (&view.UndoPlan{Lost: result.Impossible, Later: result.Later}); result.Resources == 0 {
 			return nil
 		}
-		return addChanges(ctx, c, out)
+		return addChanges(ctx, c, id, out)
 	})
 	return out, err
 }
 
-func addChanges(ctx context.Context, c engine.Config, out *view.UndoPlan) error {
+func addChanges(ctx context.Context, c engine.Config, run string, out *view.UndoPlan) error {
 	e, err := engine.Open(c)
 	if err != nil {
 		return err
@@ -148,9 +148,8 @@ func addChanges(ctx context.Context, c engine.Config, out *view.UndoPlan) error 
 		}):
 			out.Changes = append(out.Changes, unitTarget(it))
 		default:
-			lines, _ := filediff.Lines(ctx, e, it, false)
 			out.Changes = append(out.Changes, view.Change{Digest: digest, Resource: it.Resource, Verb: it.Action.Verb, Severity: it.Severity,
-				Reason: it.Reason, Changes: it.Changes, Diff: strings.Join(lines, "\n")})
+				Reason: it.Reason, Changes: it.Changes, Diff: filediff.ForUndo(ctx, e, it, run)})
 		}
 	}
 	return err

@@ -22,7 +22,6 @@ import (
 	"gyrum.ai/app/protocol/pipe"
 	"gyrum.ai/app/protocol/view"
 	"gyrum.ai/app/rollout/filter"
-	"gyrum.ai/app/ui/filediff"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/patch"
@@ -104,10 +103,6 @@ func newMember(c engine.Config, version string) (*member.Member, error) {
 		},
 		Digest: func(folder string) (string, error) {
 			return withHost(c, folder, func(e *engine.Engine) (string, error) { return e.Catalog().Digest, nil })
-		},
-		Diff: func(ctx context.Context, e *engine.Engine, it drift.Item) string {
-			lines, _ := filediff.Lines(ctx, e, it, false)
-			return strings.Join(lines, "\n")
 		},
 	})
 }

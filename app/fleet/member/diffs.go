@@ -3,27 +3,34 @@ package member
 import (
 	"context"
 
+	"gyrum.ai/app/protocol/message"
+	"gyrum.ai/app/ui/filediff"
 	"gyrum.ai/engine"
 	"gyrum.ai/internal/drift"
 )
 
-// diffs returns the lines that the items would change. It compares only what is new.
 func (m *Member) diffs(ctx context.Context, e *engine.Engine, items []drift.Item, changes map[string]string) map[string]string {
-	shown := map[string]string{}
-	next := map[string]string{}
-	for _, it := range items {
-		digest := changes[it.Resource.ID]
-		if digest == "" {
+	texts, _ := diffsOf(ctx, e, &message.Report{Items: items, Changes: changes})
+	return texts
+}
+
+// diffsOf returns the lines that the items of a report would change, and what is missing from
+// them, by the ids of their resources.
+func diffsOf(ctx context.Context, e *engine.Engine, r *message.Report) (map[string]string, map[string]message.Unshown) {
+	texts := map[string]string{}
+	unshown := map[string]message.Unshown{}
+	for _, it := range r.Items {
+		if r.Changes[it.Resource.ID] == "" {
 			continue
 		}
-		lines, known := m.compared[digest]
-		if !known {
-			lines = m.Diff(ctx, e, it)
+
+		text, missing := filediff.ForReport(ctx, e, it)
+		if text != "" {
+			texts[it.Resource.ID] = text
 		}
-		if next[digest] = lines; lines != "" {
-			shown[it.Resource.ID] = lines
+		if missing.Reason != "" {
+			unshown[it.Resource.ID] = missing
 		}
 	}
-	m.compared = next
-	return shown
+	return texts, unshown
 }

@@ -125,8 +125,6 @@ type Member struct {
 	last last
 	// cannotCheck says why the last check gave no report.
 	cannotCheck string
-	// compared has the lines that changes would change, by their change digests.
-	compared map[string]string
 	// news has what has happened since the loop looked last. wake says that there is something.
 	news news
 	wake chan struct{}

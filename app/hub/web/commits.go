@@ -56,9 +56,30 @@ func (s *Server) commitsOf(ctx context.Context, hosts []string) (all []commit) {
 
 // reviewed is what the pages showed when a rollout was approved. Hosts stop reporting a diff once they have applied it.
 type reviewed struct {
-	// Diffs is keyed by view.Change.Key.
+	// Diffs and Unshown are keyed by view.Change.Key.
 	Diffs   map[string]string
+	Unshown map[string]message.Unshown `json:",omitempty"`
 	Commits []commit
+}
+
+// ReviewedDiff returns the diff of the change with a key.
+func (r reviewed) ReviewedDiff(key string) view.Diff {
+	return view.NewDiff(r.Diffs[key], r.Unshown[key])
+}
+
+// keep stores the diff of a change, or only its size if it has more bytes than room. It returns
+// the room that is left.
+func (r reviewed) keep(c *view.Change, room int) int {
+	if len(c.Diff) > room {
+		r.Unshown[c.Key] = message.Unshown{Reason: message.DiffNotKept, Lines: c.ChangedLines}
+		return room
+	}
+
+	r.Diffs[c.Key] = c.Diff
+	if c.Unshown.Reason != "" {
+		r.Unshown[c.Key] = c.Unshown
+	}
+	return room - len(c.Diff)
 }
 
 const reviewedPrefix = "reviewed."
@@ -66,15 +87,15 @@ const reviewedPrefix = "reviewed."
 // keepReviewed stores the diffs and commits of an approval. The rollout does not depend on that.
 func (s *Server) keepReviewed(ctx context.Context, v *approval.Valid) {
 	selected, _ := filter.Parse(v.Hosts) // approval.Read has checked it
-	kept, size := reviewed{Diffs: map[string]string{}}, 0
+	kept := reviewed{Diffs: map[string]string{}, Unshown: map[string]message.Unshown{}}
+	room := maxDiffs
 	var hosts []string
 	for _, c := range s.Fleet.View(selected, time.Now()).Changes {
 		if !(&view.Rollout{Text: v.Text}).Includes(c) {
 			continue
 		}
-		if hosts = append(hosts, c.Hosts...); size+len(c.Diff) <= maxDiffs {
-			kept.Diffs[c.Key], size = c.Diff, size+len(c.Diff)
-		}
+		hosts = append(hosts, c.Hosts...)
+		room = kept.keep(&c, room)
 	}
 	kept.Commits = s.commitsOf(ctx, hosts)
 	if err := s.Store.Put(ctx, message.Progress, reviewedPrefix+v.ID, kept); err != nil {

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"gyrum.ai/app/protocol/view"
-	"gyrum.ai/internal/util/words"
 )
 
 // summary returns in a few words what would be done.
@@ -13,9 +12,11 @@ func summary(c *view.Change) string {
 	if c.Blocked != "" {
 		return c.Blocked
 	}
-	if n := changed(c.Diff); n > 0 {
-		return words.Count(n, "changed line")
+	lines := c.Lines().Summary()
+	if lines != "" && (c.Diff != "" || c.Unshown.Lines > 0) {
+		return lines
 	}
+
 	var parts []string
 	for _, x := range c.Changes {
 		text := x.What
@@ -23,6 +24,9 @@ func summary(c *view.Change) string {
 			text += " " + x.From + " →"
 		}
 		parts = append(parts, strings.TrimSpace(text+" "+x.To))
+	}
+	if lines != "" {
+		parts = append(parts, lines)
 	}
 	return cmp.Or(strings.Join(parts, ", "), c.Reason.Text)
 }

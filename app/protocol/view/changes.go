@@ -36,8 +36,12 @@ type Change struct {
 	// BecauseOf lists the resources whose changes make this one necessary.
 	BecauseOf []string `json:"because_of,omitempty"`
 	// Diff has the lines that would change in a file.
-	Diff  string       `json:"diff,omitempty"`
-	Cause status.Cause `json:"cause,omitempty"`
+	Diff string `json:"diff,omitempty"`
+	// ChangedLines counts them, with those that Diff lacks. It is 0 if their number is unknown.
+	ChangedLines int `json:"changed_lines,omitempty"`
+	// Unshown says what Diff lacks.
+	Unshown message.Unshown `json:"unshown,omitzero"`
+	Cause   status.Cause    `json:"cause,omitempty"`
 	// Origin is that of the items. Hosts on which the resource was edited have a change of their own.
 	Origin string `json:"origin,omitempty"`
 	// Since is when the first of the hosts began to differ.

@@ -28,20 +28,8 @@ const (
 	MaxLines = 400
 )
 
-// Lines returns the lines that an item will change in a file. It returns nothing for items that do not write a declared
-// content. If it cannot show lines, remark contains the reason. It shows no secret, and a private content only with private.
-func Lines(ctx context.Context, e *engine.Engine, it drift.Item, private bool) (lines []string, remark string) {
-	if it.Action.Verb != drift.Write {
-		return nil, ""
-	}
-	lines, remark = allLines(ctx, e, it, private, false)
-	if remark != "" {
-		return nil, remark
-	}
-	return limited(lines)
-}
-
-// allLines is Lines without the limit of MaxLines. With partly, it shows of a private content what the catalog has.
+// allLines returns the lines that an item will change in a file, or a remark on why it cannot. It shows no secret, and a
+// private content only with private. With partly, it shows of a private content what the catalog has.
 func allLines(ctx context.Context, e *engine.Engine, it drift.Item, private, partly bool) (lines []string, remark string) {
 	c, ok, err := e.Compare(ctx, it.Resource.ID, MaxSize)
 	switch {
