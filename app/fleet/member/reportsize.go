@@ -16,12 +16,17 @@ import (
 func packWithinLimits(r *message.Report) ([]byte, error) {
 	body, fits, err := pack(r)
 	if err == nil && !fits { // the items stay whole, because an approver recomputes their digests
-		r.Diffs, r.Applied, r.Resources = nil, nil, nil
+		r.Unshown = message.AllUnshown(r.Diffs, r.Unshown)
+		r.Diffs, r.Applied = nil, nil
+		body, fits, err = pack(r)
+	}
+	if err == nil && !fits { // a hub notices this, because the status still counts the resources
+		r.Resources, r.States = nil, nil
 		body, fits, err = pack(r)
 	}
 	if err == nil && !fits {
 		r.Problem = cmp.Or(r.Problem, fmt.Sprintf("%d resources differ, too many for a report; run gyrum apply on the host, or publish the change in smaller steps", len(r.Items)))
-		r.Items, r.Changes, r.Change = nil, nil, ""
+		r.Items, r.Changes, r.Change, r.Unshown = nil, nil, "", nil
 		if r.Status != nil {
 			s := *r.Status
 			s.Differences, s.Ignored, r.Status = s.Differences[:min(100, len(s.Differences))], nil, &s

@@ -29,6 +29,7 @@ func TestAShortenedReportCanBeApproved(t *testing.T) {
 	item.Declared = json.RawMessage(`{"mode":"0644"}`)
 	item.Observed = json.RawMessage(`{"exists":false}`)
 	r := &message.Report{Items: []drift.Item{item}}
+	r.Declare("web", item.Resource.ID, drift.State{Word: "absent"})
 	r.Diffs = map[string]string{item.Resource.ID: strings.Repeat("+", message.MaxUnpacked)}
 	_, signed, err := plan.ChangeDigests(nil, r.Items)
 	if err != nil {
@@ -37,6 +38,9 @@ func TestAShortenedReportCanBeApproved(t *testing.T) {
 
 	if _, err := packWithinLimits(r); err != nil || r.Diffs != nil || r.Problem != "" {
 		t.Fatalf("the report has %d diffs and the problem %q: %v", len(r.Diffs), r.Problem, err)
+	}
+	if got := r.StateOf(item.Resource.ID); got.Word != "absent" {
+		t.Errorf("the report has lost its resources, although they fit: %v", got)
 	}
 	if _, recomputed, err := plan.ChangeDigests(nil, r.Items); err != nil || recomputed != signed {
 		t.Errorf("the items have the digest %q, want %q: %v", recomputed, signed, err)

@@ -133,7 +133,8 @@ type Report struct {
 	Status *status.Status `json:"status,omitempty"`
 	// Resources has the ids of all declared resources, by role.
 	Resources map[string][]string `json:"resources,omitempty"`
-	// States has the state of each of those resources, at the same place. A host of 0.11.0 sends none.
+	// States has the state of each of those resources, at the same place, as STATE or STATE=VERSION.
+	// An empty one is unknown. A host of 0.11.0 sends none.
 	States map[string][]string `json:"states,omitempty"`
 	// Items has all that differs, in the order of an apply.
 	Items []drift.Item `json:"items,omitempty"`
@@ -142,6 +143,8 @@ type Report struct {
 	Change  string            `json:"change,omitempty"`
 	// Diffs has the lines that would change in files that everybody on the host may read, by the id of the resource.
 	Diffs map[string]string `json:"diffs,omitempty"`
+	// Unshown says what is missing from Diffs, by the id of the resource.
+	Unshown map[string]Unshown `json:"unshown,omitempty"`
 	// Applied has the items of the last apply with their results, if no earlier report had them.
 	Applied []drift.Item `json:"applied,omitempty"`
 	// Applies has the newest applies in the host's journal, the newest first.
@@ -206,8 +209,12 @@ type Answer struct {
 	Run string `json:"run,omitempty"`
 	// Passing is set for a refusal that the host may take back, for example after its clock was set.
 	Passing bool `json:"passing,omitempty"`
-	// Changed is set if the apply executed an action.
+	// Changed is set if the apply executed an action, unless the host is known to be as before.
 	Changed bool `json:"changed,omitempty"`
+	// NoUndo is set if an undo would restore nothing, or if later rollouts have replaced the change.
+	NoUndo bool `json:"no_undo,omitempty"`
+	// Broken has the ids of the services that the apply has broken, until they work again.
+	Broken []string `json:"broken,omitempty"`
 	// SoakEnds is when the soak of a good apply ends.
 	SoakEnds time.Time `json:"soak_ends,omitzero"`
 	// Verified is when the host passed a check and a health check that both started after SoakEnds.

@@ -1,6 +1,7 @@
 package message
 
 import (
+	"iter"
 	"strings"
 
 	"gyrum.ai/internal/drift"
@@ -19,13 +20,29 @@ func (r *Report) Declare(role, id string, state drift.State) {
 	r.States[role] = append(r.States[role], strings.TrimSuffix(state.Word+"="+state.Version, "="))
 }
 
+// DeclaredBy yields the id and the state of each resource of a role. A state is empty if the host has
+// not sent it.
+func (r *Report) DeclaredBy(role string) iter.Seq2[string, drift.State] {
+	return func(yield func(string, drift.State) bool) {
+		states := r.States[role]
+		for i, id := range r.Resources[role] {
+			var state drift.State
+			if i < len(states) {
+				state.Word, state.Version, _ = strings.Cut(states[i], "=")
+			}
+			if !yield(id, state) {
+				return
+			}
+		}
+	}
+}
+
 // StateOf returns the state of a declared resource. It is empty if the host has not sent it.
 func (r *Report) StateOf(id string) drift.State {
-	for role, ids := range r.Resources {
-		for i, declared := range ids {
-			if declared == id && i < len(r.States[role]) {
-				word, version, _ := strings.Cut(r.States[role][i], "=")
-				return drift.State{Word: word, Version: version}
+	for role := range r.Resources {
+		for declared, state := range r.DeclaredBy(role) {
+			if declared == id {
+				return state
 			}
 		}
 	}
