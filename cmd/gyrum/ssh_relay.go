@@ -22,11 +22,11 @@ func newSSHRelayCmds(p *program, f *sshFlags) (all []*cobra.Command) {
 		long: "status runs gyrum status on each host. It shows what the last apply, scheduled check or\n" +
 			"gyrum ssh check --save recorded, and how long ago. It examines a host only if a rollout has\n" +
 			"failed there, to see whether the host is well again. It says if that check used another commit\n" +
-			"than your checkout has.\n\n" +
+			"than your checkout has, or if the last run of a declared timer's job has failed.\n\n" +
 			"Hosts check themselves if the catalog has check_schedule. That check also runs doctor, and\n" +
 			"status shows its problems with their age. status exits with 1 if the check has failed, is\n" +
 			"overdue or could not deliver an alert, and unless the catalog has fail_on_problems: false, also\n" +
-			"for a finding of doctor.",
+			"for a finding of doctor or a failed job.",
 	}, {
 		name: "doctor", short: "Find out whether what is deployed on each host works",
 		long: "doctor checks whether each host is healthy, and whether the login and sudo work. It reports\n\n" + doctorFindings,

@@ -30,13 +30,15 @@ func newStatusCmd(p *program) *cobra.Command {
 		Long: `status prints the last stored result without checking the host again. The agent,
 scheduled checks, check --save and apply update that result.
 
-It also shows anything that blocks applies, and whether the catalog checkout is up to date.
+It also shows anything that blocks applies, whether the catalog checkout is up to date, and
+the jobs of declared timers whose last run has failed, such as the pull of the catalog.
 Pending updates, the age of the package lists and a due reboot are shown, but are not drift.
 Running gyrum without a command prints the same as gyrum status.
 
 Exit codes: those of the last check, 2 if an undo, a cleanup or a killed run followed it, or 1 if the
 check that check_schedule asks for has failed, is overdue or could not deliver an alert. The
-findings of its doctor also cause 1, unless catalog.yaml has fail_on_problems: false.`,
+findings of its doctor also cause 1, and so does a failed job on a host without drift, unless
+gyrum ssh has applied a catalog.yaml with fail_on_problems: false.`,
 		Example: `  gyrum status
   gyrum status --fetch -o json`,
 		Args: noArgs,
@@ -77,6 +79,9 @@ func (p *program) showStatus(cmd *cobra.Command, known *status.Status, metrics b
 		ctx, cancel = context.WithTimeout(ctx, 6*time.Second)
 		defer cancel()
 	}
+	if s.FailedJobs, err = p.state().FailedJobs(ctx); err != nil {
+		return local.Hint(err)
+	}
 	s.Updates = (&patch.UpdatesReader{CacheDir: p.cacheDir()}).Read(ctx)
 	if metrics {
 		fmt.Fprint(p.out, text.Metrics(s))
@@ -98,6 +103,10 @@ func (p *program) showStatus(cmd *cobra.Command, known *status.Status, metrics b
 		return exit.With(drift.ExitDrift, nil)
 	}
 	if len(s.FailedRollouts) > 0 && known.ExitCode() == drift.ExitOK {
+		return exit.With(drift.ExitError, nil)
+	}
+	// Drift keeps its code, because it also fails a job that applies the catalog.
+	if len(s.FailedJobs) > 0 && s.ExitCode() == drift.ExitOK && p.state().FailsOnProblems() {
 		return exit.With(drift.ExitError, nil)
 	}
 	return exit.For(s.Status)

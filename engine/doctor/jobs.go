@@ -2,7 +2,6 @@ package doctor
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"os"
 	"path"
@@ -28,8 +27,6 @@ const (
 	maxNotice = 4096
 	// longestJob is the time after which a job without a time limit counts as hanging.
 	longestJob = 24 * time.Hour
-	// exited is the ExecMainCode of a process that no signal has ended.
-	exited = 1
 )
 
 // jobs finds the jobs of declared timers that do not work, and that neither a failed unit nor a stopped timer shows.
@@ -75,52 +72,6 @@ func jobs(ctx context.Context, m Machine) (found []Finding) {
 func mayHideFailure(job sdbus.Properties) bool {
 	isStarting := job.ActiveState == "activating" && job.SubState == "start"
 	return job.LoadState == "loaded" && (job.ActiveState == "inactive" || isStarting)
-}
-
-// FailedJob returns the service of a timer if its last finished run has failed, and else "". It
-// does not read the journal for a job that systemd has seen succeed.
-func FailedJob(ctx context.Context, timer string) (string, error) {
-	if initroot.Check() != nil {
-		return "", nil
-	}
-
-	ctx, cancel := context.WithTimeout(ctx, toolTime)
-	defer cancel()
-	bus := &sdbus.Client{}
-	defer bus.Close()
-
-	unit, err := bus.Properties(ctx, timer)
-	if err != nil || len(unit.Triggers) == 0 {
-		return "", err
-	}
-	job, err := bus.Properties(ctx, unit.Triggers[0])
-	if err != nil {
-		return "", err
-	}
-
-	hasSucceeded := job.ActiveState == "inactive" && job.ExecMainCode == exited && job.ExecMainStatus == 0
-	switch {
-	case job.ActiveState == "failed":
-		return job.ID, nil
-	case hasSucceeded || !mayHideFailure(job):
-		return "", nil
-	}
-
-	runs, err := runsOf(ctx, job)
-	if err != nil || lastFailure(runs) == "" {
-		return "", err
-	}
-	return job.ID, nil
-}
-
-// runsOf returns the latest runs of a job.
-func runsOf(ctx context.Context, job sdbus.Properties) (verdict.History, error) {
-	if job.InactiveExit == 0 {
-		return unitlog.Earlier(ctx, job.ID)
-	}
-
-	histories, err := unitlog.Histories(ctx, job.ID)
-	return histories[job.ID], err
 }
 
 // disabled finds a timer that runs only until the next reboot.
@@ -179,9 +130,7 @@ func failedEarlier(ctx context.Context, names []string) (found []Finding) {
 	}
 	for _, name := range names {
 		if failure := lastFailure(histories[name]); failure != "" {
-			found = append(found, Finding{Kind: verdict.Failed, Subject: name,
-				Next: "journalctl -u " + tool.ShellQuote(name),
-				What: fmt.Sprintf("%s has failed (%s): no run has succeeded since", name, failure)})
+			found = append(found, failedJob(name, failure))
 		}
 	}
 	return found

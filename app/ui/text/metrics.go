@@ -36,6 +36,10 @@ func Metrics(st Status) string {
 	if behind := st.Catalog.BehindUpstream; behind != nil {
 		metric("catalog_commits_behind", "Number of commits that the catalog's upstream has and this host does not.", *behind)
 	}
+	if len(st.FailedJobs) > 0 {
+		metric("failed_jobs", "Number of declared timers whose last run has failed, or has an unknown result.",
+			len(st.FailedJobs))
+	}
 	gauge := map[bool]int{false: 0, true: 1}
 	metric("paused", "1 while gyrum pause keeps applies from running.", gauge[st.Paused != nil])
 	if a := st.Agent; a != nil {

@@ -9,6 +9,7 @@ import (
 	"gyrum.ai/app/agent"
 	"gyrum.ai/app/agent/schedule"
 	"gyrum.ai/app/rollout/ledger"
+	"gyrum.ai/engine/doctor"
 	"gyrum.ai/engine/status"
 	"gyrum.ai/engine/undo"
 	"gyrum.ai/internal/drift"
@@ -43,6 +44,8 @@ type Status struct {
 	Reminder string `json:"-"`
 	// Schedule is nil unless the host checks itself for gyrum ssh.
 	Schedule *schedule.State `json:"schedule,omitempty"`
+	// FailedJobs has the jobs of declared timers whose last run has failed, or may have.
+	FailedJobs []doctor.Finding `json:"failed_jobs,omitempty"`
 	// Agent is what the agent remembers. It is nil if there never was one.
 	Agent *agent.State `json:"-"`
 }
@@ -79,6 +82,15 @@ func (st Status) currentProblems() (ofDoctor []schedule.Problem, ofCheck int) {
 	return ofDoctor, len(st.Problems(EndingCommand))
 }
 
+// newFailedJobs returns the failed jobs that the last scheduled check has not found.
+func (st Status) newFailedJobs() []doctor.Finding {
+	return slices.DeleteFunc(slices.Clone(st.FailedJobs), func(f doctor.Finding) bool {
+		return slices.ContainsFunc(st.problems(), func(p schedule.Problem) bool {
+			return p.Kind == f.Kind && p.Subject == f.Subject
+		})
+	})
+}
+
 // Status returns the status of a host as text.
 func (s Style) Status(st Status, now time.Time) string {
 	var b strings.Builder
@@ -93,7 +105,8 @@ func (s Style) Status(st Status, now time.Time) string {
 		ignored = fmt.Sprintf(", %d ignored", n)
 	}
 	problems, ofCheck := st.currentProblems()
-	total := len(problems) + ofCheck
+	jobs := st.newFailedJobs()
+	total := len(problems) + ofCheck + len(jobs)
 	but, and := "", ""
 	if total > 0 {
 		count := s.paint(red, words.Count(total, "problem"))
@@ -110,7 +123,7 @@ func (s Style) Status(st Status, now time.Time) string {
 		fmt.Fprintf(&b, "%s has no drift, but %s. ", host, s.paint(red, "has not recovered from a rollout"))
 	case st.Schedule.Problem() != "":
 		fmt.Fprintf(&b, "%s had no drift, but %s. ", host, s.paint(red, st.Schedule.Problem()))
-	case ofCheck > 0:
+	case ofCheck+len(jobs) > 0:
 		fmt.Fprintf(&b, "%s has no drift%s. ", host, but)
 	case slices.ContainsFunc(st.Differences, func(d status.Difference) bool { return d.Reason.Code == outcome.MountPending }):
 		fmt.Fprintf(&b, "%s has no drift, but %s. ", host, s.paint(yellow, "a mount is pending until the next boot"))
@@ -133,6 +146,9 @@ func (s Style) Status(st Status, now time.Time) string {
 			age += "; the last check could not tell whether it has ended"
 		}
 		b.WriteString(s.Finding(p.What, []string{age}, p.Next))
+	}
+	for _, f := range jobs {
+		b.WriteString(s.Finding(f.What, nil, f.Next))
 	}
 	for _, line := range st.remarks(s, now) {
 		s.paragraph(&b, line)

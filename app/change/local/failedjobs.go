@@ -1,0 +1,24 @@
+package local
+
+import (
+	"context"
+	"slices"
+
+	"gyrum.ai/app/agent/schedule"
+	"gyrum.ai/engine/doctor"
+	"gyrum.ai/engine/status"
+)
+
+// FailedJobs asks systemd for the failed jobs of the declared timers. It omits the scheduled check,
+// which has a state of its own.
+func (s State) FailedJobs(ctx context.Context) ([]doctor.Finding, error) {
+	timers, err := status.Timers(FS(), string(s))
+	timers = slices.DeleteFunc(timers, func(name string) bool { return name == schedule.Name+".timer" })
+	return doctor.FailedJobs(ctx, timers), err
+}
+
+// FailsOnProblems reports whether a finding of doctor makes gyrum status exit with 1.
+func (s State) FailsOnProblems() bool {
+	applied, _ := schedule.Host{StateDir: string(s)}.LastApplied() // without one, the default applies
+	return applied == nil || applied.FailOnProblems
+}

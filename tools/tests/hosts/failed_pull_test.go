@@ -1,0 +1,79 @@
+package hosts
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"gyrum.ai/tools/tests/realhost"
+)
+
+// pullUnit matches the resources with which the guide lets a host pull its catalog.
+var pullUnit = regexp.MustCompile(`(?s)  - type: file\n    path: /etc/systemd/system/follow-catalog.service\n.*?\nEND\n`)
+
+// TestStatusShowsAFailedPull breaks and repairs the pull of docs/fleet-with-git.md.
+func TestStatusShowsAFailedPull(t *testing.T) {
+	realhost.OneRelease(t)
+	t.Parallel()
+	guide, err := os.ReadFile(filepath.Join(repository(), "docs/fleet-with-git.md"))
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	recipe := realhost.WithArchive()
+	recipe.Installed = []string{"git"}
+	m := bareWith(t, &recipe, ownCache(t), realhost.Bind{Outside: filepath.Join(repository(), "packaging"), Inside: "/p"})
+	m.put("host-roles/t.yaml", "role: t\nversion: 1\nresources:\n"+strings.TrimSuffix(pullUnit.FindString(string(guide)), "END\n")+`
+  - {type: systemd_unit, name: watch.timer, state: started}
+  - {type: systemd_unit, name: retired.timer, state: stopped}
+`)
+	for _, name := range []string{"watch", "retired", "undeclared"} {
+		m.unit(name+".timer", "[Timer]\nOnCalendar=yearly\n")
+		m.unit(name+".service", "[Service]\nType=oneshot\nExecStart=/bin/false\n")
+	}
+	m.unit("watch.service", "[Service]\nType=oneshot\nExecStart=/usr/bin/gyrum status\n")
+	m.Shell(`ln -sf /opt/gyrum/gyrum /usr/bin/gyrum; echo GYRUM_CATALOG=/etc/gyrum/catalog >/etc/default/gyrum
+		git config --global user.name t; git config --global user.email t@example.org
+		cp -r /c /srv/origin; cd /srv/origin; git init -q -b main; git add .; git commit -q -m first
+		git clone -q /srv/origin /etc/gyrum/catalog; gyrum apply --auto-confirm
+		systemctl start follow-catalog.service undeclared.timer
+		systemctl start retired.service undeclared.service || true`)
+	m.exits(0, m.Try("gyrum status"), "is in sync")
+
+	const failed = "follow-catalog.service has failed (exit-code)"
+	showsFailure := func() {
+		t.Helper()
+		m.exits(1, m.Try("gyrum status"), "has no drift, but has 1 problem", failed, "journalctl -u follow-catalog.service")
+	}
+	m.Shell("mv /srv/origin /srv/away; systemctl start follow-catalog.service || true")
+	m.prints("systemctl show -P ActiveState follow-catalog.service", "failed")
+	showsFailure()
+	m.mentionsAll(m.Try("gyrum doctor").Stdout, failed)
+	m.exits(1, m.Try("gyrum status -o json"), `"failed_jobs":[{"kind":"failed-unit","subject":"follow-catalog.service"`)
+	m.exits(0, m.Try("gyrum status --metrics"), "gyrum_failed_jobs 1")
+	m.exits(1, m.Try("runuser -u nobody gyrum status"), "only root")
+
+	m.Write("/etc/gyrum/hooks.d/keep", "#!/bin/sh\ncat >/run/got\n")
+	m.mentionsAll(m.Shell("chmod +x /etc/gyrum/hooks.d/keep; /p/report; cat /run/got"), failed)
+
+	// Neither a check nor an apply counts the failure, and they do not end it.
+	m.Shell("gyrum check --save; rm /etc/systemd/system/follow-catalog.timer; gyrum apply --auto-confirm")
+	showsFailure()
+
+	// Only the journal remembers the failure now, as after a reboot.
+	m.Shell("systemctl reset-failed")
+	showsFailure()
+
+	m.exits(1, m.Try("systemctl start watch.service"))
+	m.Shell(`mv /srv/away /srv/origin; cd /srv/origin
+		echo '  - {type: file, path: /etc/motd, content: pulled}' >>host-roles/t.yaml; git commit -q -a -m second
+		systemctl start follow-catalog.service`)
+	m.prints("cat /etc/motd", "pulled")
+	m.exits(1, m.Try("gyrum status"), "has 1 problem", "watch.service has failed")
+
+	// A job that runs gyrum status must not fail for its own last run.
+	m.Shell("systemctl start watch.service")
+	m.exits(0, m.Try("gyrum status"), "is in sync")
+}
