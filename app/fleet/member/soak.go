@@ -47,6 +47,7 @@ func (m *Member) answers(ctx context.Context, catalog string, items []drift.Item
 	answers := make([]message.Answer, len(used))
 	for i, u := range used {
 		answers[i] = u.Answer
+		answers[i].NoUndo = u.NoUndo || u.Run != "" && u.isReplaced(used)
 	}
 	return answers, nil
 }
@@ -58,7 +59,7 @@ func (m *Member) judge(ctx context.Context, used []use, catalog string, items []
 		m.Log(unknown.Error())
 	}
 	for i := range used {
-		u, items, catalog, unknown := &used[i], items, catalog, unknown
+		u, items, catalog, h, unknown := &used[i], items, catalog, h, unknown
 		before := u.Result
 		if u.Undoes != "" && u.watched(time.Now()) { // the host has to stay as it was before that rollout, whatever the catalog says
 			items, catalog = nil, u.Catalog
@@ -81,7 +82,7 @@ func (m *Member) judge(ctx context.Context, used []use, catalog string, items []
 				m.finishPatch(ctx, u, h, problem, recorded)
 			}
 		case u.Result == string(approval.Began): // items may be older than the apply, so only later checks count
-			again := func() verdict.Snapshot { h, _ := m.health(ctx); return h } // h may have seen the apply halfway
+			again := func() verdict.Snapshot { h, unknown = m.health(ctx); return h } // h may have seen the apply halfway
 			if err := m.finish(u, again); err != nil {
 				return err
 			}
@@ -99,6 +100,12 @@ func (m *Member) judge(ctx context.Context, used []use, catalog string, items []
 			u.fail(u.drifted(items, catalog))
 		case u.Verified.IsZero() && unknown == nil && recorded != nil && !recorded.Header.RecordedAt.Before(u.SoakEnds):
 			u.Verified = time.Now().UTC()
+		}
+		if u.Result != before {
+			m.noteAftermath(ctx, used, u)
+		}
+		if unknown == nil {
+			u.noteBroken(h, u.Result != before)
 		}
 		if u.Result != before && u.Result == string(approval.Failed) {
 			u.Log = cmp.Or(m.failureLog(ctx, u.Why), m.actionOutput(u.Run))
