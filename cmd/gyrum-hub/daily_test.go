@@ -165,6 +165,7 @@ func TestTheOverviewHasAFailureOnce(t *testing.T) {
 	r.Changes, r.Change, _ = plan.ChangeDigests(s.types, r.Items)
 	r.Status.Differences = []status.Difference{{Resource: down.Resource, Severity: down.Severity, Since: time.Now()}}
 	r.Approvals = []message.Answer{{ID: id, Result: string(approval.Failed), At: time.Now(), Why: why, Ongoing: true, Changed: true}}
+	r.Approvals[0].Broken = []string{down.Resource.ID}
 	publish(t, f.broker.Conn, r)
 	f.rollout(id, "it ends", hasEnded)
 	page := f.get("/infra")

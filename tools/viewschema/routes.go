@@ -45,10 +45,10 @@ var queryParameters = map[string]string{
 // views are served as HTML, and as JSON with the suffix .json. Those without a path parameter also take .csv.
 var views = []route{
 	{"GET /infra?q", view.Viewer, "Overview with the pending changes", nil, view.Fleet{}},
-	{"GET /infra/changes/{change}", view.Viewer, "One change on all hosts that need it", nil, view.Change{}},
+	{"GET /infra/changes/{change}", view.Viewer, "One change on all hosts that need it", nil, view.PendingChange{}},
 	{"GET /infra/hosts?q", view.Viewer, "Hosts", nil, view.Fleet{}},
 	{"GET /infra/hosts/{host}", view.Viewer, "One host with its newest report and history", nil, view.HostPage{}},
-	{"GET /infra/reports/{report}/items/{item}", view.Viewer, "One item of a stored report", nil, view.Change{}},
+	{"GET /infra/reports/{report}/items/{item}", view.Viewer, "One item of a stored report", nil, view.Item{}},
 	{"GET /infra/rollouts", view.Viewer, "Rollouts", nil, []view.Rollout{}},
 	{"GET /infra/rollouts/{id}", view.Viewer, "One rollout", nil, view.Rollout{}},
 	{"GET /infra/events?host&kind&text", view.Viewer, "Recent events", nil, []view.Event{}},

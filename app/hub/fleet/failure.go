@@ -15,10 +15,8 @@ import (
 
 // failureIn returns why an apply or a rollout failed on a host that has not recovered since, or "".
 func failureIn(r *message.Report) string {
-	for _, a := range slices.Backward(r.Approvals) {
-		if a.Result == string(approval.Failed) && a.Ongoing {
-			return "rollout failed: " + a.Why
-		}
+	if a, has := ongoingFailure(r.Approvals); has {
+		return "rollout failed: " + a.Why
 	}
 	if r.Status == nil || r.Status.Apply == nil || r.Status.Apply.ExitCode == drift.ExitOK {
 		return ""
@@ -30,6 +28,16 @@ func failureIn(r *message.Report) string {
 		return "" // what it left undone has been repaired or withdrawn
 	}
 	return "last apply failed: " + cmp.Or(r.ApplyError, "see gyrum history on the host")
+}
+
+// ongoingFailure returns the newest failed rollout from which a host has not recovered.
+func ongoingFailure(answers []message.Answer) (message.Answer, bool) {
+	for _, a := range slices.Backward(answers) {
+		if a.Result == string(approval.Failed) && a.Ongoing {
+			return a, true
+		}
+	}
+	return message.Answer{}, false
 }
 
 // healthIn returns the health of a host and its first problem. Both are empty if the host does not report its health.
@@ -84,14 +92,20 @@ func shortCause(text string) string {
 // maxLogs and maxLog limit the hosts of a rollout whose log lines are kept, and the bytes of each. All results are one NATS message.
 const maxLogs, maxLog = 10, 4096
 
-// limitLogs shortens and drops log lines in place.
+// limitLogs shortens and drops log lines in place, and says so in their place.
 func limitLogs(hosts []approval.Progress) []approval.Progress {
+	const mark = "[cut; the host's journal has more]"
 	kept := 0
 	for i, p := range hosts {
-		if hosts[i].Log = ""; p.Log != "" && kept < maxLogs {
-			hosts[i].Log = strings.ToValidUTF8(p.Log[:min(len(p.Log), maxLog)], "")
-			kept++
+		switch {
+		case p.Log == "":
+			continue
+		case kept >= maxLogs:
+			hosts[i].Log = mark
+		case len(p.Log) > maxLog:
+			hosts[i].Log = strings.ToValidUTF8(p.Log[:maxLog-len(mark)-1], "") + "\n" + mark
 		}
+		kept++
 	}
 	return hosts
 }

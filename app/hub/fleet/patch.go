@@ -2,6 +2,7 @@ package fleet
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
@@ -22,6 +23,9 @@ func updatesIn(r *message.Report) *drift.Updates {
 	kept := &drift.Updates{Unknown: short(u.Unknown), ListsAt: u.ListsAt, RebootDue: short(u.RebootDue)}
 	for _, note := range u.Notes[:min(len(u.Notes), maxNotes)] {
 		kept.Notes = append(kept.Notes, short(note))
+	}
+	if more := len(u.Notes) - maxNotes; more > 0 {
+		kept.Notes[maxNotes-1] = fmt.Sprintf("%d more notes are not shown", more+1)
 	}
 	if u.Pending != nil && u.Security != nil && min(*u.Pending, *u.Security) >= 0 {
 		kept.Pending, kept.Security = u.Pending, u.Security

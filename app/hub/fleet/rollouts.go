@@ -35,6 +35,9 @@ func readRollout(c store.Change) (r *Rollout, err error) {
 	if r.Valid, err = approval.Read(r.Record.Signed); err != nil {
 		return nil, err
 	}
+	if by, is := strings.CutPrefix(r.Record.Note, "stopped by "); is && r.Record.StoppedBy == "" {
+		r.Record.StoppedBy = by // hubs up to 0.11.0 have stored the name only in the note
+	}
 	for change, names := range r.Targets {
 		for _, name := range names {
 			r.targets[name] = change

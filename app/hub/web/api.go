@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"gyrum.ai/app/hub/fleet"
@@ -261,6 +262,8 @@ func (s *Server) stop(r *http.Request, who *view.Session, _ struct{}) (any, erro
 	ctx, id := r.Context(), r.PathValue("id")
 	record, err := s.Fleet.Stop(ctx, s.Store, id, who.Name)
 	switch {
+	case errors.Is(err, fleet.ErrEnded) && strings.Contains(r.Header.Get("Accept"), "text/html"):
+		return record, nil // the button's page shows how the rollout has ended
 	case errors.Is(err, fleet.ErrEnded) && record.State == approval.Done:
 		return nil, refuse(http.StatusConflict, "the rollout is done, and its approval has ended")
 	case errors.Is(err, fleet.ErrEnded):

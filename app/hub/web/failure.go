@@ -40,9 +40,9 @@ func (p *hostPage) NoteDetails() string {
 func (p *hostPage) LeftByRollout(c *view.Change) bool { return p.leftByRollout[c.Resource.ID] }
 
 // leftBy returns the rollout whose failure has caused a change that was not part of it, or nil.
-func leftBy(rollouts []*rolloutPart, c *view.Change, v *view.Fleet) *rolloutPart {
+func leftBy(rollouts []*rolloutPart, c *view.Change) *rolloutPart {
 	for _, ro := range rollouts {
-		if !ro.Includes(*c) && ro.leftBehind(c, v) {
+		if ro.LeftBehind(*c) {
 			return ro
 		}
 	}
@@ -60,7 +60,7 @@ func (s *Server) leftOnHost(who *view.Session, host view.Host, report *message.R
 	for i := range v.Changes {
 		c := &v.Changes[i]
 		c.Hosts = []string{host.Name}
-		left[c.Resource.ID] = leftBy(rollouts, c, v) != nil
+		left[c.Resource.ID] = leftBy(rollouts, c) != nil
 	}
 	return left
 }

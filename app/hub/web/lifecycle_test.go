@@ -38,10 +38,10 @@ func TestAPendingMountIsNotShownAsInSync(t *testing.T) {
 	}
 }
 
-func TestUndoIsOfferedUntilTheHostsAreRestored(t *testing.T) {
+func TestARolloutShowsHowFarItsHostsAreRestored(t *testing.T) {
 	for state, text := range map[string]string{message.RestoreRunning: "Restoring:", message.RestoreFailed: "Restore failed:", message.RestoreDone: "Restored:"} {
 		r := view.Rollout{ID: "X", Record: approval.Record{State: approval.Stopped}, Text: approval.Text{Pools: map[string]string{"a": ""}},
 			Progress: []approval.Progress{{Host: "web-1", Result: approval.Failed, Changed: true}}, Restored: []view.Restoration{{Host: "web-1", State: state}}}
-		wantOnPage(t, "onerollout", &rolloutPage{Rollout: &rolloutPart{Rollout: r}}, map[string]bool{text: true, "q=pool:a": true, "gyrum fleet undo X": state != message.RestoreDone})
+		wantOnPage(t, "onerollout", &rolloutPage{Rollout: &rolloutPart{Rollout: r}}, map[string]bool{text: true, "q=pool:a": true, "failed and undone": state == message.RestoreDone})
 	}
 }

@@ -40,16 +40,6 @@ func (s *Server) planPatch(r *http.Request, _ *view.Session, q view.PatchQuery) 
 	return plan, nil
 }
 
-// unpatched reports whether a host on which a patch has failed still has updates or needs a reboot.
-func unpatched(v *view.Fleet, hosts []approval.Progress) bool {
-	return slices.ContainsFunc(hosts, func(p approval.Progress) bool {
-		return p.Result == approval.Failed && slices.ContainsFunc(v.Hosts, func(h view.Host) bool {
-			u := h.Updates
-			return h.Name == p.Host && (u == nil || u.Pending == nil || *u.Pending > 0 || u.RebootDue != "")
-		})
-	})
-}
-
 // Notes groups the patched hosts by what they say besides their result.
 func (r *rolloutPart) Notes() (groups []trouble) {
 	for _, p := range r.Progress {

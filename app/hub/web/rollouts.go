@@ -64,9 +64,7 @@ func (t *trouble) Shown() []string { return t.Hosts[:len(t.Hosts)-t.More()] }
 const shownHosts = 10
 
 func (s *Server) rollout(r *fleet.Rollout, who *view.Session) *rolloutPart {
-	part := &rolloutPart{Rollout: view.Rollout{ID: r.ID, Record: r.Record, Text: r.Text, People: []string{}, Progress: s.Fleet.Progress(r, time.Now())}, Need: max(1, s.Fleet.People())}
-	part.SetTimes(r.Since)
-	part.Restored, part.LeftOut = s.Fleet.Restored(r), s.Fleet.LeftOut(r.ID)
+	part := &rolloutPart{Rollout: s.Fleet.Describe(r, time.Now()), Need: max(1, s.Fleet.People())}
 	if signers, err := s.catalogSigners(context.Background()); err == nil {
 		part.People = signedBy(signers, r.Record.Signed)
 		if r.Record.State == approval.Waiting {
@@ -175,27 +173,14 @@ func (r *rolloutPart) Took() time.Duration { return r.Duration(time.Now()) }
 
 // StopReason says why the rollout has stopped.
 func (r *rolloutPart) StopReason() string {
-	if strings.HasPrefix(r.Record.Note, "stopped ") {
+	if r.Record.StoppedBy != "" {
 		return capital(r.Record.Note)
 	}
 	return "Stopped: " + r.Record.Note
 }
 
-// Failed reports whether the rollout has stopped with a failed host, or without anybody asking for it.
-func (r *rolloutPart) Failed() bool {
-	return r.Record.State == approval.Stopped && (r.Failure() != nil || !strings.HasPrefix(r.Record.Note, "stopped by "))
-}
-
-// CanUndo reports whether the rollout has ended and left a host changed.
-func (r *rolloutPart) CanUndo() bool {
-	left := r.Changed()
-	for _, host := range r.Restored {
-		if host.State == message.RestoreDone {
-			left--
-		}
-	}
-	return r.Record.Ended() && r.Text.Undo == "" && left > 0
-}
+// Alarms reports whether the rollout has failed, and has not been undone since.
+func (r *rolloutPart) Alarms() bool { return r.Failed() && !r.Undone() }
 
 // Restorations groups the hosts that have undone the rollout, or tried to, by their outcome.
 func (r *rolloutPart) Restorations() (groups []trouble) {
@@ -233,6 +218,8 @@ type rolloutsPage struct {
 	page
 	Running, Ended []*rolloutPart
 	Back, More     string
+	// all has the rollouts of all pages.
+	all []*rolloutPart
 }
 
 func (s *Server) rolloutsPage(r *http.Request, who *view.Session) (content, any, error) {
@@ -240,7 +227,7 @@ func (s *Server) rolloutsPage(r *http.Request, who *view.Session) (content, any,
 	running := 0
 	for _, ro := range s.Fleet.Rollouts() {
 		part := s.rollout(ro, who)
-		data = append(data, part.Rollout)
+		data, p.all = append(data, part.Rollout), append(p.all, part)
 		if part.Open() {
 			p.Running = append(p.Running, part)
 		} else {
@@ -257,10 +244,10 @@ func (s *Server) rolloutsPage(r *http.Request, who *view.Session) (content, any,
 	return p, data, nil
 }
 
-// Rows returns what became of the open rollouts and the newest others, with a row for each host and for each omission on a host.
+// Rows returns what became of all rollouts, with a row for each host and for each omission on a host.
 func (p *rolloutsPage) Rows() [][]string {
 	rows := [][]string{{"rollout", "why", "state", "signed by", "host", "wave", "result", "since", "reason", "changed", "verified", "started"}}
-	for _, r := range slices.Concat(p.Running, p.Ended) {
+	for _, r := range p.all {
 		for _, h := range r.Progress {
 			rows = append(rows, []string{r.ID, r.Text.Why, string(r.Record.State), strings.Join(r.People, " "), h.Host, strconv.Itoa(r.Text.Wave(h.Host) + 1), string(h.Result), stamp(h.Since), h.Why,
 				strconv.FormatBool(h.Changed), strconv.FormatBool(h.Result == approval.Good && !h.Unverified), stamp(h.Started)})

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"gyrum.ai/app/protocol/approval"
+	"gyrum.ai/app/protocol/message"
 )
 
 // Rollout is an approval with what became of it on each host.
@@ -25,6 +26,51 @@ type Rollout struct {
 	Restored []Restoration `json:"restored,omitempty"`
 	// LeftOut is what the approval selected but could not change when it was signed.
 	LeftOut []Omission `json:"left_out,omitempty"`
+	// CanUndo is set if an undo would restore something on a host that the hub can reach.
+	CanUndo bool `json:"can_undo,omitempty"`
+	// WaitsAgain is set if the rollout was undone, and the catalog still has its change.
+	WaitsAgain bool `json:"waits_again,omitempty"`
+	// Broken has the hosts on which the rollout has broken a service that is still down, by the id
+	// of that service.
+	Broken map[string][]string `json:"broken,omitempty"`
+	// Obstacle says why a further signature would be refused, if the approval waits for one.
+	Obstacle string `json:"obstacle,omitempty"`
+}
+
+// Failed reports whether the rollout has stopped with a failed host, or without anybody asking for
+// it.
+func (r *Rollout) Failed() bool {
+	return r.Record.State == approval.Stopped && (r.Failure() != nil || r.Record.StoppedBy == "")
+}
+
+// Undone reports whether the rollout has ended, and each host that it has changed is restored.
+func (r *Rollout) Undone() bool {
+	restored := map[string]bool{}
+	for _, h := range r.Restored {
+		if h.State == message.RestoreDone {
+			restored[h.Host] = true
+		}
+	}
+	remains := func(p approval.Progress) bool {
+		return (p.Changed || p.Result == approval.Began) && !restored[p.Host]
+	}
+	return r.Record.Ended() && len(restored) > 0 && !slices.ContainsFunc(r.Progress, remains)
+}
+
+// LeftBehind reports whether a change is not part of the rollout, but only starts a service that
+// the rollout has broken, on all its hosts.
+func (r *Rollout) LeftBehind(c Change) bool {
+	isOther := func(host string) bool { return !slices.Contains(r.Broken[c.Resource.ID], host) }
+	return !r.Includes(c) && !slices.ContainsFunc(c.Hosts, isOther)
+}
+
+// HasAny reports whether one of some hosts is part of the rollout.
+func (r *Rollout) HasAny(hosts []string) bool {
+	wanted := map[string]bool{}
+	for _, host := range hosts {
+		wanted[host] = true
+	}
+	return slices.ContainsFunc(r.Progress, func(p approval.Progress) bool { return wanted[p.Host] })
 }
 
 // Changed returns how many hosts the rollout has changed, including those that then failed.
