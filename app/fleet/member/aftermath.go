@@ -14,8 +14,8 @@ import (
 
 // This file finds out what a rollout has left on the host, so that the hub need not guess it.
 
-// noteAftermath completes the answer of an apply that has just ended or failed. u is an element of
-// used. An apply whose undo cannot be planned counts as a change that can be undone.
+// noteAftermath completes the answer of an apply that has ended. u is an element of used. An apply
+// whose undo cannot be planned counts as a change that can be undone.
 func (m *Member) noteAftermath(ctx context.Context, used []use, u *use) {
 	if u.NoUndo = u.Run == "" || u.Undoes != ""; u.NoUndo {
 		return

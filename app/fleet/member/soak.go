@@ -60,7 +60,7 @@ func (m *Member) judge(ctx context.Context, used []use, catalog string, items []
 	}
 	for i := range used {
 		u, items, catalog, h, unknown := &used[i], items, catalog, h, unknown
-		before := u.Result
+		before, wasOngoing := u.Result, u.Ongoing
 		if u.Undoes != "" && u.watched(time.Now()) { // the host has to stay as it was before that rollout, whatever the catalog says
 			items, catalog = nil, u.Catalog
 			if plan, _, err := m.planUndo(ctx, used, u.Undoes); err != nil {
@@ -101,7 +101,7 @@ func (m *Member) judge(ctx context.Context, used []use, catalog string, items []
 		case u.Verified.IsZero() && unknown == nil && recorded != nil && !recorded.Header.RecordedAt.Before(u.SoakEnds):
 			u.Verified = time.Now().UTC()
 		}
-		if u.Result != before {
+		if u.Result != before || wasOngoing { // a person may be repairing the host
 			m.noteAftermath(ctx, used, u)
 		}
 		if unknown == nil {
@@ -112,6 +112,9 @@ func (m *Member) judge(ctx context.Context, used []use, catalog string, items []
 		}
 		if u.Undoes != "" && u.Result != before {
 			noteUndone(used, u)
+			if undone := find(used, u.Undoes); undone != nil {
+				m.noteAftermath(ctx, used, undone)
+			}
 		}
 		if u.Restore == message.RestoreRunning {
 			m.restore(ctx, used, u, catalog)
