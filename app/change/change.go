@@ -5,6 +5,7 @@ package change
 import (
 	"context"
 	"errors"
+	"path/filepath"
 	"time"
 
 	"gyrum.ai/app/change/local"
@@ -167,10 +168,14 @@ type Runner struct {
 	// Timer and Login, unless nil, replace those of this machine. Tests set them together with Config.Machine.
 	Timer Timer
 	Login LoginObserver
+	// typesFrom is the catalog with the custom types for an undo. A hub may replace the link in
+	// Config.Catalog during an apply, and nobody has approved the types of that release.
+	typesFrom string
 }
 
 // Do executes a request. The outcome is never nil. exit.Split returns the exit code of the error.
 func (r Runner) Do(ctx context.Context, q Request) (*Outcome, error) {
+	r.typesFrom, _ = filepath.EvalSymlinks(r.Config.Catalog) // an undo needs no catalog
 	run := &run{Runner: r, Request: q, state: local.State(r.Config.StateDir)}
 	run.Config.KeepDropped = r.Config.KeepDropped || q.Kind == Cleanup || q.Kind == Patch
 	run.Confirmer.ClaimedUser = storedClaim(q.Claim)

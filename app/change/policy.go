@@ -54,7 +54,7 @@ func (q Request) UndoesOutage() bool {
 }
 
 // adoptPolicy settles the policy of the request. The setting does not count for an image. The
-// approvers of a hub's rollout sign whether a host may undo a failure, so only never counts there.
+// approvers of a hub's rollout sign its policy. If they have signed none, only never counts.
 func (r *run) adoptPolicy(ctx context.Context) {
 	if !r.isUndoable() || r.Config.Image {
 		return

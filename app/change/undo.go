@@ -1,6 +1,7 @@
 package change
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -197,7 +198,7 @@ func (r *run) writeUndo(dir string, run *local.Run) (*undo.Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := undo.CopyTypes(dir, r.Config.Catalog, run.Log); err != nil {
+	if err := undo.CopyTypes(dir, cmp.Or(r.typesFrom, r.Config.Catalog), run.Log); err != nil {
 		return nil, err
 	}
 	u, _ := readUnconfirmed(r.Config.StateDir) // without a record, the run is confirmed

@@ -99,11 +99,13 @@ func (a *applyFlags) addConfirmWithin(cmd *cobra.Command) {
 	cmd.Flags().DurationVar(&a.ConfirmWithin, "confirm-within", 0, "undo the changes after this `TIME`, such as 2m, unless gyrum confirm comes from a new login")
 }
 
-func (a *applyFlags) addUndoOn(cmd *cobra.Command) {
+func (a *applyFlags) addUndoOn(cmd *cobra.Command) { addUndoOn(cmd, &a.undoOn) }
+
+func addUndoOn(cmd *cobra.Command, undoOn *choice) {
 	for _, policy := range change.Policies {
-		a.undoOn.of = append(a.undoOn.of, string(policy))
+		undoOn.of = append(undoOn.of, string(policy))
 	}
-	cmd.Flags().Var(&a.undoOn, "undo-on",
+	cmd.Flags().Var(undoOn, "undo-on",
 		"when to undo the changes automatically; each value includes those before it "+
 			"(undo_on of catalog.yaml, or unhealthy)")
 }
@@ -266,6 +268,13 @@ func (p *program) change(cmd *cobra.Command, a *applyFlags) (err error) {
 	}
 	if isOfPerson(r.Confirmer) {
 		a.Claim = change.Claim(p.flags.catalog, p.getenv)
+	}
+	if r.Confirmer.Approval != "" && a.Kind == change.Apply {
+		end, err := p.followApproval(r.Confirmer.Approval, &a.Request)
+		if err != nil {
+			return err
+		}
+		defer end()
 	}
 	outcome, err := r.Do(cmd.Context(), a.Request)
 	if errors.Is(err, change.ErrKeepEdits) {

@@ -31,8 +31,8 @@ func signersDiffer(ctx context.Context, c *operator.Client, dir string) (bool, e
 		return false, err
 	}
 	next = catalog.UTF8(next)
-	current, err := c.Policy(ctx)
-	if err != nil || current.Signers == "" || current.Signers == string(next) {
+	status, err := c.PolicyStatus(ctx)
+	if err != nil || status.Current.Signers == "" || status.Current.Signers == string(next) {
 		return false, err
 	}
 	if _, err := signature.ParseSigners(next); err != nil {

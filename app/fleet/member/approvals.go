@@ -49,7 +49,9 @@ type use struct {
 	Ended bool      `json:"ended,omitempty"`
 	// Undoes is the rollout that this one undoes.
 	Undoes string `json:"undoes,omitempty"`
-	// OnFailure is set if the approval lets the host undo a failed apply.
+	// UndoOn is that of the approval, for BeginApply.
+	UndoOn string `json:"undo_on,omitempty"`
+	// OnFailure is set if the approval lets the host undo a failed apply, or that has undone itself.
 	OnFailure *restoration `json:"on_failure,omitempty"`
 	// Previous is an earlier run under the same approval.
 	Previous string `json:"previous,omitempty"`
@@ -87,6 +89,7 @@ func begun(v *approval.Valid, planned *drift.Report, before verdict.Snapshot) us
 	u := use{Answer: message.Answer{ID: v.ID, Result: string(approval.Began), At: time.Now().UTC()}, Baseline: &before,
 		Catalog: planned.Catalog.Digest, Soak: v.SoakTime(), Until: v.NotAfter.Add(v.SoakTime() + approval.Overdue), Undoes: v.Undo}
 	u.Started = u.At
+	u.UndoOn = v.UndoOn
 	for _, it := range planned.Items {
 		if it.Severity == drift.SeverityDrift {
 			u.Resources = append(u.Resources, it.Resource.ID)

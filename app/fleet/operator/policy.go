@@ -20,8 +20,8 @@ func hasStatus(err error, status int) bool {
 	return is && refusal.Status == status
 }
 
-// Policy returns the policy in force. The client needs an account at the hub.
-func (c *Client) Policy(ctx context.Context) (release.Policy, error) {
+// PolicyStatus returns what the hub knows of the fleet's policy. The client needs an account there.
+func (c *Client) PolicyStatus(ctx context.Context) (release.PolicyStatus, error) {
 	var status release.PolicyStatus
 	ask := func() error { return c.send(ctx, pipe.Post, "/policy", release.PolicyQuery{}, &status) }
 	err := ask()
@@ -30,7 +30,7 @@ func (c *Client) Policy(ctx context.Context) (release.Policy, error) {
 			err = ask()
 		}
 	}
-	return status.Current, err
+	return status, err
 }
 
 // Draft compares the policy of a packed catalog with the hub's. Without a session, the client identifies itself with a signature

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"gyrum.ai/app/change"
 	"gyrum.ai/app/fleet/fleetplan"
 	"gyrum.ai/app/fleet/operator"
 	"gyrum.ai/app/protocol/pipe"
@@ -68,7 +69,13 @@ func (p Publisher) Prepare() (*release.Builder, error) {
 	if c.Prunes() {
 		p.Say("a hub does not prune, although catalog.yaml has prune: true; it counts what the catalog has dropped, and gyrum ssh cleanup removes it")
 	}
-	return release.Pack(c, time.Now())
+
+	parts, err := release.Pack(c, time.Now())
+	if err != nil {
+		return nil, err
+	}
+	parts.UndoOn = string(change.Request{}.WithSetting(c.Catalog).UndoOn)
+	return parts, nil
 }
 
 // checkNothingLost refuses a checkout that lacks the commit which the hub has.

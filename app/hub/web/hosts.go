@@ -357,6 +357,9 @@ func (s *Server) release(r *http.Request, who *view.Session, in release.Bundle) 
 	if err := s.keepCommit(ctx, text.Revision, in.CommitMessage); err != nil {
 		return nil, err
 	}
+	if err := s.keepUndoOn(ctx, text, in.UndoOn); err != nil {
+		return nil, err
+	}
 	if text.Stage == "" && (len(in.Records) > 0 || stored[recordsKey]) {
 		if err := s.Store.Put(ctx, message.Files, recordsKey, in.Records); err != nil {
 			s.Log("the hosts' descriptions and addresses: " + err.Error()) // the release does not depend on them

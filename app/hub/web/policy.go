@@ -67,6 +67,9 @@ func (s *Server) readPolicy(r *http.Request, who *view.Session, in release.Polic
 		return nil, err
 	}
 	status.Versions = s.Fleet.Versions()
+	if status.UndoOn, err = s.undoSettings(r.Context()); err != nil {
+		return nil, err
+	}
 	if who.May(view.Viewer) {
 		return status, nil
 	}

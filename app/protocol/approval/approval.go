@@ -10,6 +10,7 @@
 package approval
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -57,6 +58,9 @@ type Text struct {
 	Why         string `json:"why"`
 	// Undo is the ID of the rollout that the hosts undo. Changes then has the digests of their undo plans.
 	Undo string `json:"undo,omitempty"`
+	// UndoOn is the policy for automatic undos, like --undo-on of gyrum apply. It counts only if
+	// every signer's text has it.
+	UndoOn string `json:"undo_on,omitempty"`
 	// UndoOnFailure lets a host that fails undo its own apply.
 	UndoOnFailure bool `json:"undo_on_failure,omitempty"`
 	// Pools has the StateDigest of each pool whose new members may apply that state once the rollout is done.
@@ -119,7 +123,7 @@ func (t *Text) check() error {
 	case len(t.Changes) == 0 || t.MaxFailures < 0:
 		return errors.New("the approval is not complete")
 	}
-	return t.checkPatch()
+	return cmp.Or(t.checkUndoOn(), t.checkPatch())
 }
 
 // isID reports whether a text is a ULID.
@@ -155,7 +159,7 @@ func Verify(signed []Signed, signers signature.Signers, people int) (*Valid, err
 		}
 		if i == 0 {
 			v.Text = t
-		} else if !v.same(t) {
+		} else if v.Text, t = sharedUndoOn(v.Text, t); !v.same(t) {
 			return nil, fmt.Errorf("%s and %s have signed different approvals; if their versions of gyrum differ, upgrade the older one", v.People[0], by)
 		}
 		if !slices.Contains(v.People, by) {
@@ -191,10 +195,13 @@ func Read(signed []Signed) (*Valid, error) {
 	}
 	v := &Valid{}
 	var since time.Time
-	for _, s := range signed {
+	for i, s := range signed {
 		t, err := s.read()
 		if err != nil {
 			return nil, err
+		}
+		if i > 0 {
+			_, t = sharedUndoOn(v.Text, t)
 		}
 		if v.Text = t; t.At.After(since) {
 			since = t.At

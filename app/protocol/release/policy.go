@@ -149,6 +149,8 @@ type PolicyStatus struct {
 	Staged *Staged `json:"staged,omitempty"`
 	// Versions has the names of the hosts that have reported, by their version of gyrum.
 	Versions map[string][]string `json:"versions,omitempty"`
+	// UndoOn has the default of an approval's undo_on for each release.
+	UndoOn UndoSettings `json:"undo_on,omitempty"`
 }
 
 // Authority returns the policy that decides about a successor with these signers. The first policy of a hub vouches for itself.

@@ -73,6 +73,8 @@ type Ticket struct {
 
 // Builder collects the entries of a release.
 type Builder struct {
+	// UndoOn becomes that of the bundle.
+	UndoOn  string
 	records map[string]Record
 	// roles has the descriptions of the roles, by name.
 	roles map[string]string
@@ -164,13 +166,15 @@ type Bundle struct {
 	Records map[string]Record `json:"records,omitempty"`
 	// RoleDescriptions is for the hub's pages too, by role name.
 	RoleDescriptions map[string]string `json:"role_descriptions,omitempty"`
+	// UndoOn is the catalog's setting undo_on, which the hub proposes to approvers. It is not signed.
+	UndoOn string `json:"undo_on,omitempty"`
 	// Recover asks the hub to take a policy that lacks signatures. Only an admin may do that, and hosts do not follow.
 	Recover bool `json:"recover,omitempty"`
 }
 
 // Sign signs the release and returns it with all entries.
 func (b *Builder) Sign(signers string, sign func(text []byte) ([]byte, error)) (*Bundle, error) {
-	bundle := &Bundle{Signers: signers, Records: b.records, RoleDescriptions: b.roles}
+	bundle := &Bundle{Signers: signers, Records: b.records, RoleDescriptions: b.roles, UndoOn: b.UndoOn}
 	_, err := b.Tickets(func(text []byte) ([]byte, error) {
 		signed, err := sign(text)
 		bundle.Text, bundle.Signature = string(text), string(signed)
