@@ -19,6 +19,7 @@ import (
 	"gyrum.ai/app/hub/fleet"
 	"gyrum.ai/app/hub/keys"
 	"gyrum.ai/app/hub/store"
+	"gyrum.ai/app/hub/web"
 	"gyrum.ai/app/hub/webhook"
 	"gyrum.ai/app/protocol/message"
 	"gyrum.ai/app/protocol/view"
@@ -129,7 +130,8 @@ func (f *flags) restore(ctx context.Context, name string) error {
 // afterRestore says what a backup cannot know.
 const afterRestore = `restored %s. Unfinished rollouts are stopped. Start the hub, and then:
   1. Run gyrum fleet publish. Hosts with a newer catalog than the backup's report an error until then.
-  2. Run gyrum fleet remove for each host that was removed after the backup: it is a member again.
+  2. Hosts that were removed after the backup are members again. The publish offers to revoke those
+     that the catalog lacks. Run gyrum fleet remove for the others.
   3. Invite the hosts that joined after the backup again.
 Members: %s`
 
@@ -159,7 +161,7 @@ func restoreStreams(ctx context.Context, b *broker.Broker, c *config, from io.Re
 	if err := errors.Join(restored.Record(ctx, view.Event{Kind: "hub-restored", Text: why}), fleet.StopAll(ctx, restored, why)); err != nil {
 		return nil, err
 	}
-	if err := fleet.MarkRestored(ctx, restored); err != nil {
+	if err := errors.Join(fleet.MarkRestored(ctx, restored), web.AwaitRelease(ctx, restored)); err != nil {
 		return nil, err
 	}
 	return restored.Keys(ctx, message.Hosts)

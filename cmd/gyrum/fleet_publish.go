@@ -18,6 +18,9 @@ applied.
 publish refuses a checkout that lacks the hub's current commit, because it would revert other
 people's changes. Use --force to roll back deliberately.
 
+publish names the hub's members that have neither a host record nor a pool. The first time after
+a restore of the hub, it asks an admin at a terminal whether to revoke them.
+
 The key must be in the catalog's signers file. In CI, only this key is needed. Hosts follow
 changes of that file, which an admin of the hub publishes or approvers co-sign.
 

@@ -8,6 +8,7 @@ import (
 	"gyrum.ai/app/fleet/operator"
 	"gyrum.ai/app/fleet/publish"
 	"gyrum.ai/app/rollout/filter"
+	"gyrum.ai/app/ui/term"
 )
 
 func newFleetPromoteCmd(p *program, f *fleetFlags) *cobra.Command {
@@ -42,6 +43,9 @@ func (p *program) runPublish(f *fleetFlags, o *publish.Options) runFunc {
 			publisher := p.publisher()
 			publisher.Options, publisher.Bar = *o, p.progress()
 			defer publisher.Bar.Close()
+			if term.IsTerminal(p.in) {
+				publisher.Confirm = func(question string) (bool, error) { return p.confirmAt(ctx, question) }
+			}
 			return publisher.Publish(ctx, c, f.key)
 		})
 	}

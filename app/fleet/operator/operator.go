@@ -9,6 +9,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
@@ -44,6 +45,8 @@ type Client struct {
 	// file keeps the session, so that a key on a token is touched once in a while and not for each command.
 	file  string
 	token string
+	// session is that of the last SignIn.
+	session view.Session
 }
 
 // Open returns a client. It signs in when the hub asks for it, with a key of OpenSSH.
@@ -140,9 +143,20 @@ func (c *Client) SignIn(ctx context.Context) error {
 	if err := c.send(ctx, pipe.Post, "/session", in, &out); err != nil {
 		return err
 	}
+	c.session = out.Session
 	if c.token = out.Token; c.file != "" {
 		_ = os.MkdirAll(filepath.Dir(c.file), 0o700)
 		_ = os.WriteFile(c.file, []byte(c.token), 0o600) // without it, the next command signs in again
 	}
 	return nil
+}
+
+// IsAdmin reports whether the person can sign in as an admin of the hub.
+func (c *Client) IsAdmin(ctx context.Context) bool {
+	return c.session.May(view.Admin) || c.SignIn(ctx) == nil && c.session.May(view.Admin)
+}
+
+// Remove revokes the access of a host.
+func (c *Client) Remove(ctx context.Context, host string) error {
+	return c.Do(ctx, "DELETE", "/infra/hosts/"+url.PathEscape(host), nil, nil)
 }

@@ -46,9 +46,11 @@ type Publisher struct {
 	Catalog  string
 	Open     func() (*engine.Catalog, error)
 	Findings func([]catalog.Finding)
-	Say      func(format string, args ...any)
-	Err      io.Writer
-	Bar      *term.Progress
+	// Confirm asks the person at the terminal. It is nil if there is none.
+	Confirm func(question string) (bool, error)
+	Say     func(format string, args ...any)
+	Err     io.Writer
+	Bar     *term.Progress
 }
 
 // Prepare validates the catalog and takes it apart.
@@ -123,26 +125,26 @@ func (p Publisher) Publish(ctx context.Context, c *operator.Client, key string) 
 	if err := p.checkNothingLost(sender.Revision); err != nil {
 		return err
 	}
-	c = c.As(sender.Token)
-	var answer view.Released
-	if err := c.Post(ctx, "/releases", bundle, &answer); err != nil {
+	uploader := c.As(sender.Token)
+	var answer view.Published
+	if err := uploader.Post(ctx, "/releases", bundle, &answer); err != nil {
 		return err
 	}
 	sent := len(answer.Missing)
 	if sent > 0 {
 		for i, digest := range answer.Missing {
 			p.Bar.Say(fmt.Sprintf("sending file %d of %d", i+1, len(answer.Missing)))
-			if err := parts.Upload(digest, func(path string, body []byte) error { return c.Do(ctx, pipe.Put, path, body, nil) }); err != nil {
+			if err := parts.Upload(digest, func(path string, body []byte) error { return uploader.Do(ctx, pipe.Put, path, body, nil) }); err != nil {
 				return err
 			}
 		}
-		if err := c.Post(ctx, "/releases", bundle, &answer); err != nil {
+		if err := uploader.Post(ctx, "/releases", bundle, &answer); err != nil {
 			return err
 		}
 	}
 	p.Bar.Pause()
 	p.Say("the catalog is published for %s, with %s that changed", words.Count(len(bundle.Entries), "host"), words.Count(sent, "file"))
-	return nil
+	return p.offerRevocation(ctx, c, answer)
 }
 
 // stage checks a release against the one that is staged, and limits it to the hosts of --to.

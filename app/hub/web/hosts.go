@@ -370,7 +370,12 @@ func (s *Server) release(r *http.Request, who *view.Session, in release.Bundle) 
 			s.Log("the roles' descriptions: " + err.Error())
 		}
 	}
-	return out, s.publish(r, who.Name, text, tickets, in.Signers, stored, needed)
+	if err := s.publish(r, who.Name, text, tickets, in.Signers, stored, needed); err != nil || text.Stage != "" {
+		return out, err
+	}
+
+	published := &view.Published{Released: out}
+	return published, s.addUnrecorded(ctx, published, tickets)
 }
 
 // publish gives each host its part of a release. Unless the release is staged, it removes hosts that the release does not have, and files that nobody needs any more.
