@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"gyrum.ai/app/fleet/operator"
+	"gyrum.ai/app/protocol/message"
 	"gyrum.ai/app/protocol/release"
 	"gyrum.ai/app/protocol/signature"
 	"gyrum.ai/app/protocol/view"
@@ -57,7 +58,7 @@ func (r *replayed) addPolicyEffects(v *view.Fleet) {
 	}
 	for _, c := range v.Changes {
 		hosts := c.Hosts
-		c.Hosts, c.Diff = nil, ""
+		c.Hosts, c.Diff, c.ChangedLines, c.Unshown = nil, "", 0, message.Unshown{}
 		for _, host := range hosts {
 			if unplayed[host] && r.enforces(host, &c) {
 				r.add(host, c)
