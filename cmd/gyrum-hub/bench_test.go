@@ -112,7 +112,8 @@ func BenchmarkPages(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	for _, path := range []string{"/infra", "/infra/hosts", "/infra/hosts?q=state:drift+role:web", "/infra/hosts.json"} {
+	for _, path := range []string{"/infra", "/infra/hosts", "/infra/hosts?q=state:drift+role:web", "/infra/hosts.json",
+		"/infra/hosts?q=package:nginx=installed"} {
 		b.Run(strings.ReplaceAll(path, "/", "_"), func(b *testing.B) {
 			size, n := 0, 0
 			for b.Loop() {

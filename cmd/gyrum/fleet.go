@@ -42,6 +42,7 @@ Filter terms select hosts. A host must match all of them:
   health:degraded        healthy, degraded or unknown
   seen:>2h               the last heartbeat is more than 2 hours old; 7d is a week
   package:nginx          the catalog declares this resource there; * is a wildcard
+  package:nginx=absent   it has this state or version now; =unknown if the hub cannot know
   differs:file:/etc/*    this resource differs
   -role:db               not this`,
 		Args: unknownCommand,
@@ -110,11 +111,13 @@ func newFleetStatusCmd(p *program, f *fleetFlags) *cobra.Command {
 		Long: `status lists each distinct change with the number of affected hosts, then one line per host.
 Above 100 hosts, it lists only those that are degraded, have an error or lack a report, unless
 you add a filter or -v. Their open rollouts and the last three of the past day follow.
+A filter for a resource adds its state and version on each host.
 
 Exit codes: 0 all selected hosts are as declared, 1 one has an error or a failed apply, or does
 not report, 2 one differs or has not checked the newest catalog.`,
 		Example: `  gyrum fleet status
   gyrum fleet status state:silent
+  gyrum fleet status package:nginx
   gyrum fleet status role:web label.site=fra --csv >hosts.csv`,
 		Args: filterArgs,
 		RunE: f.run(p, func(ctx context.Context, c *operator.Client, args []string) error {
@@ -137,6 +140,7 @@ not report, 2 one differs or has not checked the newest catalog.`,
 			v.Rollouts = fleetplan.Recent(rollouts, time.Now())
 			p.print(v, func() {
 				fmt.Fprint(p.out, p.style().Fleet(v, p.flags.verbose || len(args) > 0, time.Now()))
+				fmt.Fprint(p.out, p.style().Search(v, time.Now()))
 				fmt.Fprint(p.out, p.style().Rollouts(v.Rollouts, time.Now()))
 			})
 			return exit.For(v)

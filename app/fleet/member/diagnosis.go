@@ -13,9 +13,6 @@ import (
 	"gyrum.ai/internal/drift"
 )
 
-// maxFindings limits the findings in a report.
-const maxFindings = 20
-
 // reportedHealth examines the host for a report. It returns nil if the member cannot do that.
 func (m *Member) reportedHealth() *message.Health {
 	if m.Snapshot == nil {
@@ -26,7 +23,7 @@ func (m *Member) reportedHealth() *message.Health {
 	for _, f := range slices.Concat(s.Findings, s.Down) {
 		found = append(found, f.Text)
 	}
-	health := &message.Health{Findings: found[:min(len(found), maxFindings)]}
+	health := &message.Health{Findings: found[:min(len(found), message.MaxFindings)]}
 	if last := m.diagnosed.Load(); last != nil && slices.Equal(last.Findings, health.Findings) { // new log lines alone cause no report
 		return last
 	}
@@ -55,9 +52,6 @@ func (m *Member) actionOutput(run string) string {
 	return ""
 }
 
-// maxApplies limits the applies in a report.
-const maxApplies = 10
-
 // applies returns the runs up to the last apply, the newest first. It reads the journal once for each apply.
 func (m *Member) applies(last string) []message.Apply {
 	if len(m.history) > 0 && m.history[0].ID == last {
@@ -70,7 +64,7 @@ func (m *Member) applies(last string) []message.Apply {
 			all = append(all, message.Apply{ID: s.RunID, Kind: s.Kind, Started: s.StartedAt, Finished: s.FinishedAt, Executed: s.Executed, ExitCode: s.ExitCode,
 				By: cmp.Or(s.Confirmed.People, s.Confirmed.SudoUser, s.Confirmed.User), Approval: s.Confirmed.Approval})
 		}
-		return len(all) < maxApplies
+		return len(all) < message.MaxApplies
 	})
 	if err != nil {
 		m.Log("the apply history cannot be reported: " + err.Error())

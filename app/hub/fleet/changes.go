@@ -1,6 +1,7 @@
 package fleet
 
 import (
+	"slices"
 	"time"
 
 	"gyrum.ai/app/protocol/message"
@@ -78,6 +79,7 @@ func (g groups) add(h *Host) {
 func (g groups) sorted() []view.Change {
 	all := make([]view.Change, 0, len(g))
 	for _, c := range g {
+		slices.Sort(c.Hosts) // for the binary search of view.Fleet.Followers, also in other programs
 		all = append(all, *c)
 	}
 	view.SortChanges(all)

@@ -30,6 +30,7 @@ import (
 	"gyrum.ai/app/rollout/filter"
 	"gyrum.ai/internal/util/canonical"
 	"gyrum.ai/internal/util/compat"
+	"gyrum.ai/internal/util/words"
 )
 
 const (
@@ -65,11 +66,9 @@ type Fleet struct {
 	// Interval is the time between two heartbeats of a host.
 	Interval time.Duration
 	hosts    map[string]*Host
-	// order has the hosts by their names.
+	// order has the hosts by their names, as words.CompareNames orders them.
 	order   []*Host
 	changes shared
-	// resources has the ids of all declared resources, by their digest. Hosts with the same roles have the same ones.
-	resources map[string][]string
 	// releases has the texts of releases that hosts have. Most hosts have the same one.
 	releases map[string]*release.Text
 	// pools has the pools of the catalog. tending lets one TendPools run at a time.
@@ -84,6 +83,7 @@ type Fleet struct {
 	// leftOut has the omissions of rollouts, by their ID.
 	leftOut  map[string][]view.Omission
 	absent   absences
+	silences silenceLog
 	troubled troubles
 	// restored is the sequence of the last report that came from a backup.
 	restored uint64
@@ -103,8 +103,9 @@ type Fleet struct {
 
 // New returns a fleet without hosts. interval is the time between two heartbeats.
 func New(now time.Time, interval time.Duration) *Fleet {
-	return &Fleet{started: now, Interval: interval, hosts: map[string]*Host{}, changes: shared{}, resources: map[string][]string{}, releases: map[string]*release.Text{}, rollouts: map[string]*Rollout{},
-		ready: make(chan struct{}), news: make(chan struct{}), results: map[string]results{}, leftOut: map[string][]view.Omission{}, listening: now, pools: map[string]*Pool{},
+	return &Fleet{started: now, Interval: interval, hosts: map[string]*Host{}, changes: shared{}, releases: map[string]*release.Text{}, rollouts: map[string]*Rollout{},
+		silences: silenceLog{byHost: map[string][]view.Silence{}},
+		ready:    make(chan struct{}), news: make(chan struct{}), results: map[string]results{}, leftOut: map[string][]view.Omission{}, listening: now, pools: map[string]*Pool{},
 		waiting: map[string]bool{message.Hosts: true, message.Desired: true, message.Approvals: true, message.Progress: true, message.Reports: true}}
 }
 
@@ -158,7 +159,7 @@ func (f *Fleet) host(name string) *Host {
 func (f *Fleet) drop(h *Host) {
 	if h.Registration == nil {
 		f.changes.release(h.differs)
-		h.differs, h.Found = nil, nil
+		h.differs, h.Found, h.declared = nil, nil, declared{}
 		if h.Release == nil {
 			delete(f.hosts, h.Name)
 			at, _ := f.place(h.Name)
@@ -169,7 +170,7 @@ func (f *Fleet) drop(h *Host) {
 
 // place returns where a host is among the others, or belongs.
 func (f *Fleet) place(name string) (at int, there bool) {
-	return slices.BinarySearchFunc(f.order, name, func(h *Host, name string) int { return strings.Compare(h.Name, name) })
+	return slices.BinarySearchFunc(f.order, name, func(h *Host, name string) int { return words.CompareNames(h.Name, name) })
 }
 
 // touch tells everybody who waits that something has changed.
@@ -243,32 +244,14 @@ func (f *Fleet) desired(c store.Change) {
 	h.needs = compat.Needed(entry.Files)
 }
 
-// share returns the ids of resources, with as little memory for all hosts together as possible.
-func (f *Fleet) share(byRole map[string][]string) []string {
-	ids := slices.Sorted(func(yield func(string) bool) {
-		for _, some := range byRole {
-			for _, id := range some {
-				if !yield(id) {
-					return
-				}
-			}
-		}
-	})
-	key := strings.Join(ids, "\x00")
-	if known, has := f.resources[key]; has {
-		return known
-	}
-	if len(f.resources) > 1000 { // those of old catalogs
-		clear(f.resources)
-	}
-	f.resources[key] = ids
-	return ids
-}
+// unpackers has gzip readers for reuse. A new one is many times larger than a report.
+var unpackers = sync.Pool{New: func() any { return new(gzip.Reader) }}
 
 // Unpack reads a report as a host sends it.
 func Unpack(body []byte) (*message.Report, error) {
-	r, err := gzip.NewReader(bytes.NewReader(body))
-	if err != nil {
+	r := unpackers.Get().(*gzip.Reader)
+	defer unpackers.Put(r)
+	if err := r.Reset(bytes.NewReader(body)); err != nil {
 		return nil, err
 	}
 	raw, err := io.ReadAll(io.LimitReader(r, maxReport))
@@ -305,6 +288,7 @@ func (f *Fleet) reported(m store.Stored) {
 		return // only this host suffers from it: it looks as in the last report that can be read
 	}
 	report.Host = name // the server has checked the subject, and nothing else
+	resources := declaredIn(report)
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	h := f.host(name)
@@ -314,7 +298,7 @@ func (f *Fleet) reported(m store.Stored) {
 	before := h.differs
 	h.Found, h.differs = foundIn(report, m.Sequence), f.changes.add(report)
 	h.awaited, h.overdue = time.Time{}, false
-	h.resources = f.share(report.Resources)
+	h.declared = resources
 	f.changes.release(before)
 	if m.At.After(h.Seen) {
 		h.Seen = m.At
@@ -344,23 +328,32 @@ func (f *Fleet) beat(name string, beat message.Beat, now time.Time) {
 func (f *Fleet) View(words filter.Filter, now time.Time) *view.Fleet {
 	f.mu.RLock()
 	defer f.mu.RUnlock()
-	v := &view.Fleet{Total: len(f.hosts), States: map[filter.State]int{}, Hosts: make([]view.Host, 0, len(f.hosts))}
-	byState := map[filter.State][]view.Host{}
+	v := &view.Fleet{Total: len(f.hosts), States: map[filter.State]int{}}
+	rows := make([]view.Host, 0, len(f.hosts))
 	groups := groups{}
+	search := f.newSearch(words)
 	for _, h := range f.order {
 		row := h.row(now, f)
-		if !words.Match(h.about(&row), now) {
+		if search != nil && !search.finds(h, &row, now) || search == nil && !h.matches(words, &row, now) {
 			continue
 		}
 		v.States[row.State]++
 		v.Releases = counted(v.Releases, h.Release)
-		byState[row.State] = append(byState[row.State], row)
+		rows = append(rows, row)
 		if row.State != filter.Silent && !h.lacksReport(f) { // nobody knows what it has now
 			groups.add(h)
 		}
 	}
+	v.Hosts = make([]view.Host, 0, len(rows))
 	for _, state := range filter.States() {
-		v.Hosts = append(v.Hosts, byState[state]...)
+		for i := range rows {
+			if rows[i].State == state {
+				v.Hosts = append(v.Hosts, rows[i])
+			}
+		}
+	}
+	if search != nil {
+		v.Search = search.explain(len(rows))
 	}
 	v.Changes, v.Pools = groups.sorted(), f.poolViews(words, now)
 	if general := f.newest(false); general != nil {

@@ -3,7 +3,6 @@ package fleet
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"time"
 
 	"gyrum.ai/app/protocol/message"
@@ -48,9 +47,9 @@ type Host struct {
 	// asked is when the hub last asked the host for a check.
 	asked time.Time
 	// interval is the time between two heartbeats that the host knows.
-	interval  time.Duration
-	resources []string
-	differs   []difference
+	interval time.Duration
+	declared declared
+	differs  []difference
 }
 
 // Found is what the hub remembers of a report. The report itself is in the store.
@@ -255,10 +254,20 @@ func (h *Host) row(now time.Time, f *Fleet) view.Host {
 	return row
 }
 
+// matches reports whether the host matches a filter that asks for no resource.
+func (h *Host) matches(selection filter.Filter, row *view.Host, now time.Time) bool {
+	return selection.IsEmpty() || selection.Match(h.about(row), now)
+}
+
 // about returns what filters can ask about a host.
 func (h *Host) about(row *view.Host) *filter.Host {
 	about := &filter.Host{Name: h.Name, Roles: row.Roles, Labels: row.Labels, State: row.State, Seen: h.Seen, Catalog: row.Revision, Pool: row.Pool, Health: row.Health}
-	about.Has = func(like func(string) bool) bool { return slices.ContainsFunc(h.resources, like) }
+	about.Drifts, about.Has = row.Drifts(), h.declared.has
+	if h.declared.isListed() && isCurrent(row) {
+		about.Resources = h.declared.all
+	} else if h.declared.isListed() {
+		about.Resources = h.declared.withoutStates
+	}
 	about.Differs = func(like func(string) bool) bool {
 		for _, d := range h.differs {
 			if like(d.of.Resource.ID) {

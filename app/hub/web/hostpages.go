@@ -4,12 +4,10 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"maps"
 	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"gyrum.ai/app/hub/fleet"
@@ -21,87 +19,6 @@ import (
 	"gyrum.ai/internal/drift"
 )
 
-// hostsPage lists hosts.
-type hostsPage struct {
-	page
-	Fleet      *view.Fleet // all that the words select
-	Hosts      []view.Host // those on this page
-	States     []stateLink
-	Error      string
-	Back, More string
-	// Resource are words for hosts that have a resource with the searched name. They are empty if hosts were found.
-	Resource string
-}
-
-type stateLink struct {
-	State filter.State
-	Name  string
-	URL   string
-	Here  bool
-}
-
-func (s *Server) hostsPage(r *http.Request, _ *view.Session) (content, any, error) {
-	p := &hostsPage{page: page{Title: "Hosts"}}
-	f, err := filterOf(r)
-	if err != nil {
-		if strings.HasSuffix(r.URL.Path, ".json") || strings.HasSuffix(r.URL.Path, ".csv") {
-			return nil, nil, err
-		}
-		p.Error = err.Error() // and nothing else, because a wrong filter must not look like a right one
-		p.Sentence, p.Fleet = "Invalid filter.", &view.Fleet{}
-		return p, nil, nil
-	}
-	v := s.Fleet.View(f, time.Now())
-	p.Fleet = v
-	p.Hosts, p.Back, p.More = part(r, v.Hosts)
-	p.States = s.states(f.String(), v)
-	switch {
-	case len(v.Hosts) == 0:
-		if p.Sentence = "No host matches."; !strings.ContainsAny(f.String(), ": ") {
-			p.Resource = "*:*" + f.String() + "*"
-		}
-	case f.String() != "":
-		p.Sentence = do(len(v.Hosts), "host matches", "hosts match") + "."
-	default:
-		p.Sentence = sentence(v)
-	}
-	return p, v, nil
-}
-
-// states returns links that narrow a search to the hosts with one state. They take the place of a state that it has. found is what it finds.
-func (s *Server) states(q string, found *view.Fleet) []stateLink {
-	others := slices.DeleteFunc(strings.Fields(q), func(word string) bool { return strings.HasPrefix(strings.TrimPrefix(word, "-"), "state:") })
-	rest := strings.Join(others, " ")
-	all := found
-	if rest != q {
-		f, err := filter.Parse(rest)
-		if err != nil {
-			return nil
-		}
-		all = s.Fleet.View(f, time.Now())
-	}
-	address := func(q string) string { return "/infra/hosts?" + url.Values{"q": {q}}.Encode() }
-	links := []stateLink{{Name: "All " + strconv.Itoa(len(all.Hosts)), URL: address(rest), Here: rest == q}}
-	for _, state := range filter.States() {
-		if n := all.States[state]; n > 0 {
-			word := "state:" + string(state)
-			links = append(links, stateLink{state, state.Count(n), address(strings.TrimSpace(rest + " " + word)), slices.Contains(strings.Fields(q), word)})
-		}
-	}
-	return links
-}
-
-// Rows returns all selected hosts as a table.
-func (p *hostsPage) Rows() [][]string {
-	rows := [][]string{{"host", "state", "since", "seen", "differs", "blocked", "roles", "revision", "gyrum", "os", "note", "sync", "health",
-		"updates", "security updates", "package lists", "reboot due"}}
-	for _, h := range p.Fleet.Hosts {
-		rows = append(rows, append([]string{h.Name, string(h.State), stamp(h.Since), stamp(h.Seen), strconv.Itoa(h.Differs), strconv.Itoa(h.Blocked),
-			strings.Join(h.Roles, " "), h.Revision, h.Gyrum, h.OS, h.Note, string(h.Sync), h.Health}, updateCells(h.Updates)...))
-	}
-	return rows
-}
-
 // hostPage shows one host.
 type hostPage struct {
 	page
@@ -110,8 +27,16 @@ type hostPage struct {
 	Report uint64
 	At     time.Time
 	// Known is set if the host still reports. Otherwise the page shows what was true once.
-	Known       bool
-	Roles       []roleItems
+	Known bool
+	// HasNoDrift is set if the report says so.
+	HasNoDrift bool
+	// Roles has what differs, Warnings what is worth knowing besides, and Declared all resources.
+	Roles    []roleItems
+	Warnings []shownItem
+	Declared []roleResources
+	Cut      view.Cut
+	// resources has those of Declared by their ids.
+	resources   map[string]view.Resource
 	Ignored     []drift.Ignored
 	Timeline    timeline
 	Findings    []string
@@ -134,7 +59,7 @@ type hostPage struct {
 	Before, After string
 }
 
-// shownRuns is how many applies and rollouts the page of a host has.
+// shownRuns is how many rollouts the page of a host has.
 const shownRuns = 10
 
 // Knows reports whether the hub still has the rollout of an apply.
@@ -142,11 +67,20 @@ func (p *hostPage) Knows(id string) bool {
 	return slices.ContainsFunc(p.Rollouts, func(r view.HostRollout) bool { return r.ID == id })
 }
 
-// roleItems is a role of a host: what differs, and what does not.
+// Found returns the state and the version of a resource.
+func (p *hostPage) Found(id string) string { return cmp.Or(p.resources[id].Found(), filter.Unknown) }
+
+// roleItems is what differs in a role of a host.
 type roleItems struct {
 	Name  string
 	Items []shownItem
-	Same  []string
+}
+
+// roleResources is what a role declares on a host.
+type roleResources struct {
+	Name      string
+	Resources []view.Resource
+	InSync    int
 }
 
 type shownItem struct {
@@ -160,22 +94,14 @@ func (s *Server) hostPage(r *http.Request, who *view.Session) (content, any, err
 	if !ok {
 		return nil, nil, refuse(http.StatusNotFound, "there is no host %s", name)
 	}
-	past, err := s.Store.History(r.Context(), message.Reports, message.ReportPrefix+message.Token(name), true)
+	data, err := s.hostData(r.Context(), &h, row)
 	if err != nil {
 		return nil, nil, err
 	}
-	report, err := s.reportOf(r.Context(), &h)
-	if err != nil {
-		return nil, nil, err
-	}
-	data := view.HostPage{Host: row, Report: report, History: []view.Past{}}
-	for _, m := range past {
-		data.History = append(data.History, view.Past{ID: m.Sequence, At: m.At, Found: m.Header.Get(message.FoundHeader)})
-	}
-	var records map[string]release.Record
-	_ = s.Store.Peek(r.Context(), message.Files, recordsKey, &records) // a catalog need not have any
-	data.Record, data.Rollouts = records[cmp.Or(row.Pool, name)], s.Fleet.RolloutsOf(name, shownRuns)
-	p := &hostPage{page: page{Title: name}, Host: row, Record: data.Record, Rollouts: data.Rollouts, Timeline: timelineOf(data.History, row, time.Now()), Known: row.State != filter.Silent && row.State != filter.New}
+	report := data.Report
+	p := &hostPage{page: page{Title: name}, Host: data.Host, Record: data.Record, Rollouts: data.Rollouts}
+	p.Timeline, p.Cut, p.Known = data.Timeline, data.Cut, row.State != filter.Silent && row.State != filter.New
+	p.listResources(data.Declared.Resources)
 	_ = s.Store.Peek(r.Context(), message.Files, rolesKey, &p.RoleDescriptions) // older publishers send none
 	p.May = p.Known && who.May(view.Approver)
 	p.Known = p.Known && row.Stale == ""
@@ -187,7 +113,9 @@ func (s *Server) hostPage(r *http.Request, who *view.Session) (content, any, err
 				p.LastApply, p.ApplyFailed = st.Apply.At, st.Apply.ExitCode != drift.ExitOK
 			}
 		}
-		p.Roles, p.Kernel, p.Applies = byRole(report), report.Machine.Kernel, report.Applies[:min(len(report.Applies), shownRuns)]
+		p.Kernel, p.Applies = report.Machine.Kernel, report.Applies[:min(len(report.Applies), message.MaxApplies)]
+		p.HasNoDrift = row.Differs == 0 && h.Found.Code == drift.ExitOK
+		p.listItems(fleet.ChangesOf(report))
 		p.leftByRollout = s.leftOnHost(who, row, report)
 		if report.Updates != nil {
 			p.Packages = report.Updates.Packages
@@ -206,41 +134,77 @@ func (s *Server) hostPage(r *http.Request, who *view.Session) (content, any, err
 	return p, data, nil
 }
 
-// byRole sorts what a host has by its roles, first those in which something differs.
-func byRole(report *message.Report) []roleItems {
-	var roles []roleItems
-	at := func(name string) *roleItems {
-		i := slices.IndexFunc(roles, func(r roleItems) bool { return r.Name == name })
-		if i < 0 {
-			i, roles = len(roles), append(roles, roleItems{Name: name})
-		}
-		return &roles[i]
+// hostData returns everything that the hub knows of a host.
+func (s *Server) hostData(ctx context.Context, h *fleet.Host, row view.Host) (view.HostPage, error) {
+	data := view.HostPage{Host: row, History: []view.Past{}}
+	past, err := s.Store.History(ctx, message.Reports, message.ReportPrefix+message.Token(h.Name), true)
+	if err != nil {
+		return data, err
 	}
-	differs := map[string]bool{}
-	items := fleet.ChangesOf(report)
+	for _, m := range past {
+		data.History = append(data.History, view.Past{ID: m.Sequence, At: m.At, Found: m.Header.Get(message.FoundHeader)})
+	}
+	if len(past) > 0 {
+		oldest, _ := strconv.Atoi(past[0].Header.Get(message.NumberHeader))
+		data.Cut.History = oldest > 1
+	}
+
+	periods, err := s.Fleet.Timeline(ctx, s.Store, h.Name, data.History)
+	if err != nil {
+		return data, err
+	}
+	data.Timeline = periods[:min(len(periods), view.MaxPeriods)]
+	data.Cut.Timeline = data.Cut.History || len(periods) > view.MaxPeriods
+
+	if data.Report, err = s.reportOf(ctx, h); err != nil {
+		return data, err
+	}
+	data.Declared = h.Declared(&row, data.Report)
+	if data.Report != nil {
+		data.Cut.NoteReport(data.Report, &row)
+	}
+
+	var records map[string]release.Record
+	_ = s.Store.Peek(ctx, message.Files, recordsKey, &records) // a catalog need not have any
+	data.Record = records[cmp.Or(row.Pool, h.Name)]
+
+	rollouts := s.Fleet.RolloutsOf(h.Name, shownRuns+1)
+	data.Rollouts, data.Cut.Rollouts = rollouts[:min(len(rollouts), shownRuns)], len(rollouts) > shownRuns
+	return data, nil
+}
+
+// listItems divides the items of a report into warnings and the drift of each role.
+func (p *hostPage) listItems(items []view.Change) {
 	for i := range items {
-		c := &items[i]
-		if c.Severity == drift.SeverityWarn && c.Digest == "" && c.Reason.Code == "" {
+		item := shownItem{i, &items[i]}
+		if item.Change.Severity == drift.SeverityWarn {
+			p.Warnings = append(p.Warnings, item)
 			continue
 		}
-		differs[c.Resource.ID] = true
-		role := at(c.Role)
-		role.Items = append(role.Items, shownItem{i, c})
+
+		at := slices.IndexFunc(p.Roles, func(r roleItems) bool { return r.Name == item.Change.Role })
+		if at < 0 {
+			at, p.Roles = len(p.Roles), append(p.Roles, roleItems{Name: item.Change.Role})
+		}
+		p.Roles[at].Items = append(p.Roles[at].Items, item)
 	}
-	if report.Status != nil {
-		for _, ignored := range report.Status.Ignored {
-			differs[ignored.Resource] = true // at least, nobody has looked
+}
+
+// listResources groups resources, which are sorted by role.
+func (p *hostPage) listResources(resources []view.Resource) {
+	p.resources = map[string]view.Resource{}
+	for _, r := range resources {
+		p.resources[r.ID] = r
+		if len(p.Declared) == 0 || p.Declared[len(p.Declared)-1].Name != r.Role {
+			p.Declared = append(p.Declared, roleResources{Name: r.Role})
+		}
+
+		role := &p.Declared[len(p.Declared)-1]
+		role.Resources = append(role.Resources, r)
+		if r.Sync == string(filter.InSync) {
+			role.InSync++
 		}
 	}
-	for _, name := range slices.Sorted(maps.Keys(report.Resources)) {
-		for _, id := range report.Resources[name] {
-			if !differs[id] {
-				role := at(name)
-				role.Same = append(role.Same, id)
-			}
-		}
-	}
-	return roles
 }
 
 // reportOf returns the newest report of a host. It is nil if there is none, or if the hub does not have it any more.

@@ -8,55 +8,21 @@ import (
 	"time"
 
 	"gyrum.ai/app/protocol/view"
-	"gyrum.ai/app/rollout/filter"
 )
 
-// shownPeriods is how many periods a timeline has.
-const shownPeriods = 12
-
-// period is a time in which all reports of a host had the same result.
-type period struct {
-	State  filter.State
-	From   time.Time
-	Length time.Duration
-}
-
 // timeline has the newest period first.
-type timeline []period
-
-func timelineOf(history []view.Past, host view.Host, now time.Time) (t timeline) {
-	add := func(state filter.State, at time.Time) {
-		if len(t) == 0 || t[len(t)-1].State != state {
-			t = append(t, period{State: state, From: at})
-		}
-	}
-	for _, p := range history {
-		state := filter.State(p.Found)
-		if !slices.Contains(filter.States(), state) { // a host can send any word
-			state = filter.Error
-		}
-		add(state, p.At)
-	}
-	if host.State == filter.Silent && len(t) > 0 {
-		add(filter.Silent, host.Seen)
-	}
-	slices.Reverse(t)
-	for i := range t {
-		t[i].Length, now = max(0, now.Sub(t[i].From)), t[i].From
-	}
-	return t[:min(len(t), shownPeriods)]
-}
+type timeline []view.Period
 
 // Drawing shows the periods from left to right, to scale except that short ones stay visible.
 func (t timeline) Drawing() template.HTML {
 	total := time.Nanosecond
 	for _, p := range t {
-		total += p.Length
+		total += p.Length()
 	}
 	var bars strings.Builder
 	at := 0.0
 	for _, p := range slices.Backward(t) {
-		width := max(1, 100*p.Length.Seconds()/total.Seconds())
+		width := max(1, 100*p.Length().Seconds()/total.Seconds())
 		fmt.Fprintf(&bars, `<rect class="%s" x="%.1f" width="%.1f" height="1"/>`, p.State, at, width)
 		at += width
 	}

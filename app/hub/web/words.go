@@ -24,7 +24,7 @@ var functions = template.FuncMap{
 		digest = strings.TrimPrefix(digest, "sha256:")
 		return digest[:min(len(digest), 12)]
 	},
-	"hostsIn": func(v *view.Fleet, state string) int { return v.States[filter.State(state)] }, "revision": shortRevision,
+	"hostsIn": func(v *view.Fleet, state string) int { return v.Count(filter.State(state)) }, "revision": shortRevision,
 	"stateSign": stateSign, "sign": sign, "tint": tint, "name": name, "summary": summary, "cause": cause,
 	"number":    func(n *int) int { return *n },
 	"rowid":     func(c *view.Change) string { return "change-" + c.Key },

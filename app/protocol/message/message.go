@@ -99,6 +99,9 @@ const MaxReport = 1 << 20
 // MaxUnpacked limits the size of a report after it was unpacked, and MaxValues its values. A few bytes can unpack to very much.
 const MaxUnpacked, MaxValues = 16 << 20, 400_000
 
+// MaxApplies and MaxFindings limit the applies and the health findings in a report.
+const MaxApplies, MaxFindings = 10, 20
+
 // The headers of a report. Its body is compressed with gzip.
 const (
 	// IDHeader has the number of the report, so that one that arrives twice counts once.

@@ -31,6 +31,24 @@ type Fleet struct {
 	Unknown map[string]string `json:"unknown,omitempty"`
 	// Rollouts are the open and recent ones of these hosts. Only gyrum fleet status adds them.
 	Rollouts []Rollout `json:"rollouts,omitempty"`
+	// Search is set if the filter asks for resources.
+	Search *Search `json:"search,omitempty"`
+}
+
+// Count returns how many hosts a filter for a state finds. Unlike States, it counts a host with drift
+// and an error for both.
+func (f *Fleet) Count(state filter.State) int {
+	if state != filter.Drift {
+		return f.States[state]
+	}
+
+	n := 0
+	for i := range f.Hosts {
+		if f.Hosts[i].Drifts() {
+			n++
+		}
+	}
+	return n
 }
 
 // ExitCode returns what gyrum check would return for all hosts together. A host that does not report, or never did, is an error.
@@ -174,6 +192,13 @@ type Host struct {
 	Stale string `json:"stale,omitempty"`
 	// Note says in a sentence why the host is in this state, if that is not obvious.
 	Note string `json:"note,omitempty"`
+	// Declared has all declared resources on the host's page, and in a list those that the filter asks for.
+	Declared *Declared `json:"declared,omitempty"`
+}
+
+// Drifts reports whether the host is known to have drift now, whether or not it also has an error.
+func (h *Host) Drifts() bool {
+	return h.State == filter.Drift || h.Sync == filter.Drift || h.Sync == filter.Error && h.Differs > h.Blocked
 }
 
 // HostPage is everything that the hub knows of one host.
@@ -186,6 +211,34 @@ type HostPage struct {
 	Record release.Record `json:"record,omitzero"`
 	// Rollouts has the host's newest rollouts, the newest first.
 	Rollouts []HostRollout `json:"rollouts,omitempty"`
+	// Timeline has the newest periods, the newest first.
+	Timeline []Period `json:"timeline,omitempty"`
+	Cut      Cut      `json:"cut,omitzero"`
+}
+
+// Cut says which lists about a host are not complete.
+type Cut struct {
+	// History, Timeline and Rollouts are set if there were older entries.
+	History  bool `json:"history,omitempty"`
+	Timeline bool `json:"timeline,omitempty"`
+	Rollouts bool `json:"rollouts,omitempty"`
+	// Applies and Findings are set if the report has as many as it can have, so that there may be more.
+	Applies  bool `json:"applies,omitempty"`
+	Findings bool `json:"findings,omitempty"`
+	// Packages is set if the report lists fewer updates than it counts.
+	Packages bool `json:"packages,omitempty"`
+	// UpdateNotes is set if the report has more notes about updates than the field updates.
+	UpdateNotes bool `json:"update_notes,omitempty"`
+}
+
+// NoteReport sets the fields that depend on the report of a host.
+func (c *Cut) NoteReport(r *message.Report, host *Host) {
+	c.Applies = len(r.Applies) >= message.MaxApplies
+	c.Findings = r.Health != nil && len(r.Health.Findings) >= message.MaxFindings
+	if u := r.Updates; u != nil {
+		c.Packages = u.Pending != nil && *u.Pending > len(u.Packages)
+		c.UpdateNotes = host.Updates != nil && len(host.Updates.Notes) < len(u.Notes)
+	}
 }
 
 // Past is an earlier report.

@@ -1,6 +1,6 @@
 // Package filter selects hosts with a few words, the same on the command line, on web pages and in approvals:
 //
-//	state:drift role:web label.site=fra seen:>2h package:nginx differs:file:/etc/ssh/* -host:web-1
+//	state:drift role:web label.site=fra seen:>2h package:nginx=installed differs:file:/etc/ssh/* -host:web-1
 //
 // A host has to match all words. A word that begins with a hyphen excludes what it matches. In a value, * stands for any text.
 package filter
@@ -8,11 +8,14 @@ package filter
 import (
 	"cmp"
 	"fmt"
+	"iter"
 	"regexp"
 	"slices"
 	"strings"
 	"time"
 	"unicode/utf8"
+
+	"gyrum.ai/internal/drift"
 )
 
 // State is what a fleet knows about a host, in one word.
@@ -68,10 +71,15 @@ type Host struct {
 	Roles  []string
 	Labels map[string]string
 	State  State
+	// Drifts is set if the host has drift, even if its State is a more important one.
+	Drifts bool
 	// Seen is when the host last reported.
 	Seen time.Time
 	// Has reports whether a resource is declared whose id is like something, and Differs whether such a one differs. Both may be nil.
 	Has, Differs func(like func(id string) bool) bool
+	// Resources yields the id and the current state of each declared resource. It is nil if they are
+	// unknown.
+	Resources iter.Seq2[string, drift.State]
 	// Catalog is the commit that the host has.
 	Catalog string
 	// Pool is the pool to which the host belongs, if any.
@@ -90,24 +98,30 @@ type word struct {
 	not   bool
 	fixed bool // it asks only for what the catalog says
 	match func(h *Host, now time.Time) bool
+	term  *Term // nil unless it asks for declared resources
+}
+
+// Keys lists the keys of words, apart from the types of resources.
+func Keys() []string {
+	return []string{"host", "role", "pool", "state", "health", "catalog", "seen", "differs"}
 }
 
 // Parse parses the words of a filter.
 func Parse(text string) (Filter, error) {
 	f := Filter{text: strings.Join(strings.Fields(text), " ")}
 	for _, w := range strings.Fields(text) {
-		rest, not := strings.CutPrefix(w, "-")
-		parsed, err := parse(rest)
+		parsed, err := parse(w)
 		if err != nil {
 			return Filter{}, fmt.Errorf("%s: %w", w, err)
 		}
-		parsed.not = not
+		parsed.not = strings.HasPrefix(w, "-")
 		f.words = append(f.words, parsed)
 	}
 	return f, nil
 }
 
-func parse(text string) (word, error) {
+func parse(whole string) (word, error) {
+	text := strings.TrimPrefix(whole, "-")
 	if !utf8.ValidString(text) {
 		return word{}, fmt.Errorf("it is not valid UTF-8")
 	}
@@ -121,12 +135,13 @@ func parse(text string) (word, error) {
 	}
 	key, value, ok := strings.Cut(text, ":")
 	if !ok {
-		like := pattern("*" + text + "*")
+		like := pattern("*" + strings.ToLower(text) + "*") // the name of a host has no capitals
 		return word{fixed: true, match: func(h *Host, _ time.Time) bool { return like(h.Name) }}, nil
 	}
 	like := pattern(value)
 	switch key {
 	case "host":
+		like = pattern(strings.ToLower(value))
 		return word{fixed: true, match: func(h *Host, _ time.Time) bool { return like(h.Name) }}, nil
 	case "role":
 		return word{fixed: true, match: func(h *Host, _ time.Time) bool { return slices.ContainsFunc(h.Roles, like) }}, nil
@@ -136,7 +151,8 @@ func parse(text string) (word, error) {
 		if !slices.Contains(States(), State(value)) {
 			return word{}, fmt.Errorf("the states are %v", States())
 		}
-		return word{match: func(h *Host, _ time.Time) bool { return string(h.State) == value }}, nil
+		state := State(value)
+		return word{match: func(h *Host, _ time.Time) bool { return h.State == state || state == Drift && h.Drifts }}, nil
 	case "health":
 		if !slices.Contains([]string{"healthy", "degraded", "unknown"}, value) {
 			return word{}, fmt.Errorf("write health:healthy, health:degraded or health:unknown")
@@ -151,10 +167,12 @@ func parse(text string) (word, error) {
 		}
 		return word{match: func(h *Host, now time.Time) bool { return (now.Sub(h.Seen) > age) == (value[0] == '>') }}, nil
 	case "differs":
-		return word{match: func(h *Host, _ time.Time) bool { return h.Differs != nil && h.Differs(like) }}, nil
+		term := idTerm(whole, value)
+		term.differs = true
+		return word{term: term, match: func(h *Host, _ time.Time) bool { return h.Differs != nil && h.Differs(like) }}, nil
 	}
-	like = pattern(text)
-	return word{match: func(h *Host, _ time.Time) bool { return h.Has != nil && h.Has(like) }}, nil
+	term := idTerm(whole, text)
+	return word{term: term, match: func(h *Host, _ time.Time) bool { return h.Has != nil && h.Has(term.Like) }}, nil
 }
 
 // pattern returns a function that reports whether a text is like a pattern.
@@ -170,9 +188,7 @@ func pattern(text string) func(string) bool {
 }
 
 // Match reports whether a host matches all words at a time.
-func (f Filter) Match(h *Host, now time.Time) bool {
-	return !slices.ContainsFunc(f.words, func(w word) bool { return w.match(h, now) == w.not })
-}
+func (f Filter) Match(h *Host, now time.Time) bool { return f.Decide(h, now) == Yes }
 
 // Fixed reports whether the filter asks only for the name, the roles and the labels of a host. The catalog has these, so a host can verify
 // them. An approval accepts no other filter.
@@ -180,15 +196,22 @@ func (f Filter) Fixed() bool {
 	return !slices.ContainsFunc(f.words, func(w word) bool { return !w.fixed })
 }
 
+// IsEmpty reports whether the filter has no words, so that it matches every host.
+func (f Filter) IsEmpty() bool { return len(f.words) == 0 }
+
 // String returns the words.
 func (f Filter) String() string { return f.text }
 
 // Exact lets each word without a colon stand for one host. In other commands it also finds longer names.
+// It writes names in lower case, as the hosts that verify a signed filter have them.
 func Exact(words string) string {
 	all := strings.Fields(words)
 	for i, word := range all {
 		if name, not := strings.CutPrefix(word, "-"); !strings.ContainsAny(word, ":=") {
 			all[i] = map[bool]string{true: "-"}[not] + "host:" + name
+		}
+		if strings.HasPrefix(strings.TrimPrefix(all[i], "-"), "host:") {
+			all[i] = strings.ToLower(all[i])
 		}
 	}
 	return strings.Join(all, " ")

@@ -129,6 +129,9 @@ func (c *Controller) selectToCheck(words string) (filter.Filter, error) {
 		return filter.Filter{}, err
 	}
 	f.anyOf = names
+	if err := c.refuseStates(f.resources); err != nil {
+		return filter.Filter{}, err
+	}
 	if err := c.checkExclusions(words); err != nil {
 		return filter.Filter{}, err
 	}
@@ -148,6 +151,20 @@ func (c *Controller) selectToCheck(words string) (filter.Filter, error) {
 		return f.observed, errors.New("the catalog has no host; gyrum ssh adopt DESTINATION adds one")
 	}
 	return f.observed, exit.NoHost(words)
+}
+
+// refuseStates refuses a filter for the state of a resource, unless the whole word is a declared id.
+func (c *Controller) refuseStates(resources filter.Filter) error {
+	for _, term := range resources.Terms() {
+		declares := func(name string) bool {
+			h := c.loadHost(name, &filters{})
+			return h != nil && h.Has != nil && h.Has(term.Like)
+		}
+		if term.MayAskState() && !slices.ContainsFunc(c.catalog.HostNames(), declares) {
+			return exit.Usage("%s: only a hub knows the states of resources; use it with gyrum fleet", term.Word)
+		}
+	}
+	return nil
 }
 
 // cutNames separates the whole names of hosts from the other filters, if there are several.
