@@ -132,6 +132,10 @@ func (u *use) fail(why string) {
 
 // finish reads from the journal how an apply has ended, and starts the soak. It calls examine only after that end.
 func (m *Member) finish(u *use, examine func() verdict.Snapshot) error {
+	if m.isApplyProcessRunning() { // it may be about to undo its run
+		return nil
+	}
+
 	runs, err := journal.List(m.System, m.StateDir)
 	if err != nil {
 		return err
@@ -152,6 +156,10 @@ func (m *Member) finish(u *use, examine func() verdict.Snapshot) error {
 		u.fail(err.Error())
 		return nil
 	}
+	if m.failIfUndone(u, log, runs) {
+		return nil
+	}
+
 	h := examine()
 	if why := cmp.Or(applyFailure(log), u.unhealthy(h)); why != "" {
 		u.fail(why)
@@ -228,7 +236,7 @@ func (m *Member) nextProbe() (wait time.Duration) {
 			continue
 		}
 		wait = min(cmp.Or(wait, maxProbe), max(u.Soak/4, minProbe))
-		if u.Patch != nil && u.Result == string(approval.Began) { // other hosts wait for this one
+		if u.Result == string(approval.Began) { // other hosts wait for this one
 			wait = min(wait, minProbe)
 		}
 		if left := time.Until(u.SoakEnds); left > 0 {
