@@ -39,6 +39,15 @@ package gyrum
 	cleanup?: "restore" | "redeclare" | "never"
 	// The observed fields that undo: "redeclare" declares again.
 	restores?: [...#field]
+	// How a hub names what a check has found. The first rule that matches counts; without one, the state is unknown.
+	states?: [...{
+		// The state. Without a word, it is unknown.
+		word?: =~"^[a-z][a-z0-9-]{0,31}$"
+		// The observed field that holds the version.
+		version?: #field
+		// What the observation must have. Without this field the rule always matches.
+		when?: {observed?: #pattern, facts?: #pattern}
+	}]
 	// The commands that the capabilities program_query and program_change run.
 	programs?: {
 		// Commands that the kernel keeps from writing, by name.
@@ -107,6 +116,9 @@ package gyrum
 	// A declared field that, when it has a value, says that another thing takes this one's place.
 	unless?: #field
 }
+
+// A record matches one that has at least its members. null, false and "" also match a missing member.
+#pattern: null | bool | string | {[#field]: #pattern}
 
 #ownable: "file" | "directory" | "unit" | "package" | "user" | "group"
 

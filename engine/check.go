@@ -53,6 +53,7 @@ func (e *Engine) Check(ctx context.Context, o CheckOptions) (*drift.Report, erro
 	if err != nil {
 		return nil, err
 	}
+	e.keepObservations(p)
 	return p.Report, nil
 }
 

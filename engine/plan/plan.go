@@ -19,6 +19,8 @@ type Plan struct {
 	Prior PriorState
 	// Checked are the resources that the plan looked at.
 	Checked []drift.Resource
+	// Observations has what the plugins saw of them, in the same order.
+	Observations []drift.Observation
 
 	host                string
 	accepted            drift.Accepted
@@ -51,7 +53,9 @@ func Make(ctx context.Context, o *Options, observer Observer) (*Plan, error) {
 
 	steps := observe(ctx, o, observer, resources)
 	names := <-otherNames
-	for _, s := range steps {
+	observations := make([]drift.Observation, len(steps))
+	for i, s := range steps {
+		observations[i] = s.Observation // a later stage may replace it by what it expects
 		s.samePath, s.realPath = names.same[s.Resource.ID], names.real[s.Resource.ID]
 	}
 	o.findWorkplaces(steps)
@@ -65,7 +69,7 @@ func Make(ctx context.Context, o *Options, observer Observer) (*Plan, error) {
 	}
 	noteWritersBeneath(steps)
 	o.addWarnings(steps)
-	p := &Plan{Steps: order(steps, &o.Target), Prior: <-prior, Checked: resources, host: o.Target.Host}
+	p := &Plan{Steps: order(steps, &o.Target), Prior: <-prior, Checked: resources, Observations: observations, host: o.Target.Host}
 	p.accepted, p.omitsHealthCommands = o.Accepted, o.OmitsHealthCommands
 	findReplacements(steps)
 	keepForSkipped(ctx, o, observer, p.Steps)

@@ -28,6 +28,8 @@ type Manifest struct {
 	Decision string `json:"decision"`
 	// Traits describe how resources of the type depend on others.
 	drift.Traits
+	// States name what an observation has found.
+	States []StateRule `json:"states,omitempty"`
 	// Observe and Apply list the granted capabilities by name.
 	Observe map[string]Grant `json:"observe"`
 	Apply   map[string]Grant `json:"apply"`
@@ -60,6 +62,7 @@ func (m *Manifest) grants(p Phase) map[string]Grant {
 // Digest returns "sha256:" and the digest of the manifest. Two modules with the same code can reach different things.
 func (m *Manifest) Digest() string {
 	covered := *m
+	covered.States = nil // they affect no action
 	if !strings.HasPrefix(m.Type, "x_") {
 		covered.Dispatch = drift.Dispatch{} // for a built-in type it is part of the program, like the code that it selects
 	}
@@ -173,7 +176,7 @@ func (m *Manifest) check() error {
 			return fmt.Errorf("plugin manifest of %s: there is no verb %q", m.Type, v)
 		}
 	}
-	if err := cmp.Or(m.Traits.Check(), m.Programs.Check()); err != nil {
+	if err := cmp.Or(m.Traits.Check(), m.Programs.Check(), checkStates(m.States)); err != nil {
 		return fmt.Errorf("plugin manifest of %s: %w", m.Type, err)
 	}
 	if _, queries := m.Observe["program_query"]; m.Programs != nil && !queries { // gyrum.lock pins the programs with this capability

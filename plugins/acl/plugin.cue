@@ -53,6 +53,11 @@ plugin: {
 	restores: ["default", "entries", "state"]
 	uses: ["path"]
 	makes: [{kind: "permissions", field: "path"}]
+	states: [
+		{word: "absent", when: observed: null},
+		{word: "present", when: observed: state: "present"},
+		{word: "absent", when: observed: state: "absent"},
+	]
 	observe: {
 		file_stat: scope: ["path"]
 		program_query: scope: ["id"]

@@ -22,6 +22,10 @@ plugin: {
 	undo:    "alter"
 	cleanup: "never"
 	restores: ["choice"]
+	states: [
+		{word: "absent", when: observed: null},
+		{word: "present", when: observed: exists: true},
+	]
 	observe: program_query: scope: ["id"]
 	apply: program_change: scope: ["id"]
 	programs: {

@@ -13,6 +13,11 @@ plugin: {
 	undo:    "restore"
 	cleanup: "restore"
 	conflicts: ["accounts", "apt_repository"]
+	states: [
+		{word: "absent", when: observed: null},
+		{word: "present", when: observed: kind: "file"},
+		{word: "wrong-kind", when: observed: exists: true},
+	]
 	observe: {
 		account: scope: ["owner", "group"]
 		content_matches: scope: ["id"]

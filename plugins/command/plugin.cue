@@ -15,6 +15,10 @@ plugin: {
 	cleanup: "never"
 	interprets: ["idempotent", "run_on", "user"]
 	conflicts: ["accounts"]
+	states: [
+		{word: "done", when: observed: has_run: true},
+		{word: "due"},
+	]
 	observe: {
 		account: scope: ["user"]
 		command_inputs: scope: ["id"]

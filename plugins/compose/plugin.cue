@@ -14,6 +14,12 @@ plugin: {
 	restores: ["env_file", "exports", "files", "health", "profiles", "state"]
 	interprets: ["health"]
 	makes: [{kind: "compose_project", field: "path"}]
+	states: [
+		{when: facts: lacks: "daemon"},
+		{word: "running", when: observed: state: "up"},
+		{word: "stopped", when: observed: state: "stopped"},
+		{word: "absent", when: observed: state: "absent"},
+	]
 	observe: {
 		compose_state: scope: ["id"]
 	}

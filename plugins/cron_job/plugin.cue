@@ -14,6 +14,11 @@ plugin: {
 	cleanup: "restore"
 	interprets: ["user"]
 	conflicts: ["accounts"]
+	states: [
+		{word: "absent", when: observed: null},
+		{word: "present", when: observed: kind: "file"},
+		{word: "wrong-kind", when: observed: exists: true},
+	]
 	observe: {
 		account: scope: ["owner", "group", "user"]
 		content_matches: scope: ["id"]

@@ -115,6 +115,10 @@ plugin: {
 	interprets: ["password"]
 	restores: ["seen", "value"]
 	makes: [{kind: "package_input", field: "package"}]
+	states: [
+		{word: "absent", when: observed: null},
+		{word: "present", when: observed: program: null},
+	]
 	observe: {
 		package: scope: ["package"]
 		program_query: scope: ["id"]

@@ -14,6 +14,12 @@ plugin: {
 	cleanup: "restore"
 	interprets: ["recursive", "source"]
 	conflicts: ["accounts"]
+	states: [
+		{word: "absent", when: observed: null},
+		{word: "present", when: observed: kind: "directory"},
+		{word: "symlink", when: observed: kind: "symlink"}, // an implied parent may be one
+		{word: "wrong-kind", when: observed: exists: true},
+	]
 	observe: {
 		account: scope: ["owner", "group"]
 		directory_entries: scope: ["path"]

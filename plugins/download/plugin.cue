@@ -13,6 +13,13 @@ plugin: {
 	undo:    "restore"
 	cleanup: "never"
 	conflicts: ["accounts"]
+	states: [
+		{word: "absent", when: observed: null},
+		{word: "present", when: observed: kind: "file"},
+		{word: "wrong-kind", when: facts: download: found: "foreign"},
+		{word: "present", when: observed: kind: "directory"},
+		{word: "wrong-kind", when: observed: exists: true},
+	]
 	observe: {
 		account: scope: ["owner", "group"]
 		download_state: scope: ["id"]

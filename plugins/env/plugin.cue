@@ -14,6 +14,11 @@ plugin: {
 	cleanup: "restore"
 	interprets: ["validate"]
 	conflicts: ["accounts"]
+	states: [
+		{word: "absent", when: observed: null},
+		{word: "present", when: observed: kind: "file"},
+		{word: "wrong-kind", when: observed: exists: true},
+	]
 	observe: {
 		account: scope: ["owner", "group"]
 		env_file: scope: ["id"]

@@ -14,6 +14,11 @@ plugin: {
 	cleanup: "restore"
 	interprets: ["once", "secrets", "source", "validate"]
 	conflicts: ["accounts"]
+	states: [
+		{word: "absent", when: observed: null},
+		{word: "present", when: observed: kind: "file"},
+		{word: "wrong-kind", when: observed: exists: true},
+	]
 	observe: {
 		account: scope: ["owner", "group"]
 		content_matches: scope: ["id"]

@@ -13,6 +13,12 @@ plugin: {
 	cleanup: "redeclare"
 	conflicts: ["accounts"]
 	restores: ["commit", "group", "mode", "owner", "unmanaged", "url"]
+	states: [
+		{word: "absent", when: observed: null},
+		{word: "absent", when: facts: checkout: found: "empty"},
+		{word: "present", when: {observed: kind: "directory", facts: checkout: found: "repository"}},
+		{word: "wrong-kind", when: observed: exists: true},
+	]
 	observe: {
 		account: scope: ["owner", "group"]
 		file_stat: scope: ["path"]

@@ -13,6 +13,10 @@ plugin: {
 	undo:    "restore"
 	cleanup: "never"
 	conflicts: ["account_id"]
+	states: [
+		{word: "absent", when: {observed: null, facts: unconfirmed: null}},
+		{word: "present", when: observed: exists: true},
+	]
 	observe: {
 		group_entry: scope: ["name"]
 	}

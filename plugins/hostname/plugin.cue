@@ -12,6 +12,7 @@ plugin: {
 	undo:    "redeclare"
 	cleanup: "never"
 	restores: ["name", "running", "transient"]
+	states: [{word: "set"}]
 	observe: {
 		hostname_state: scope: ["id"]
 	}

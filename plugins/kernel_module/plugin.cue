@@ -69,6 +69,11 @@ plugin: {
 	wide: true
 	restores: ["blocked", "loaded", "options", "state"]
 	makes: [{kind: "file", field: "config_file"}, {kind: "file", field: "load_file"}, {kind: "kernel", field: "name"}]
+	states: [
+		{word: "loaded", when: observed: loaded: true},
+		{word: "blocked", when: observed: blocked: true},
+		{word: "unloaded", when: observed: program: null},
+	]
 	observe: program_query: scope: ["id"]
 	apply: program_change: scope: ["id"]
 	programs: {

@@ -13,6 +13,10 @@ plugin: {
 	cleanup: "redeclare"
 	restores: ["default", "state", "successor"]
 	makes: [{kind: "kernel", field: "name"}] // other locales of the plan can change the default
+	states: [
+		{word: "present", when: observed: state: "present"},
+		{word: "absent", when: observed: state: "absent"},
+	]
 	observe: {
 		locale_state: scope: ["id"]
 	}

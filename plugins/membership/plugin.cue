@@ -12,6 +12,10 @@ plugin: {
 	cleanup: "redeclare"
 	interprets: ["group", "user"]
 	conflicts: ["accounts", "membership"]
+	states: [
+		{word: "absent", when: observed: null},
+		{word: "present", when: observed: exists: true},
+	]
 	observe: {
 		account: scope: ["group"]
 		user_entry: scope: ["user"]

@@ -13,6 +13,11 @@ plugin: {
 	restores: ["device", "fstype", "mounted", "options", "pass", "running", "state"]
 	makes: [{kind: "mount", field: "path"}]
 	uses: ["device"]
+	states: [
+		{word: "mounted", when: observed: mounted: true},
+		{word: "unmounted", when: observed: state: "present"},
+		{word: "absent"},
+	]
 	observe: {
 		mount_state: scope: ["id"]
 	}

@@ -28,6 +28,10 @@ plugin: {
 	undo:    "alter"
 	cleanup: "never"
 	restores: ["character_set", "collation"]
+	states: [
+		{word: "absent", when: observed: null},
+		{word: "present", when: observed: exists: true},
+	]
 	observe: program_query: scope: ["id"]
 	apply: program_change: scope: ["id"]
 	programs: {

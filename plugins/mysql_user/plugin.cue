@@ -113,6 +113,10 @@ plugin: {
 	cleanup: "redeclare"
 	interprets: ["password"]
 	restores: ["grants", "locked", "socket"]
+	states: [
+		{word: "absent", when: observed: null},
+		{word: "present", when: observed: exists: true},
+	]
 	observe: program_query: scope: ["id"]
 	apply: program_change: scope: ["id"]
 	programs: {

@@ -14,6 +14,10 @@ plugin: {
 	conflicts: ["nftables"]
 	makes: [{kind: "file", field: "path"}, {kind: "ruleset", field: "name"}]
 	binds: ["digest"]
+	states: [
+		{word: "absent", when: observed: null},
+		{word: "present"},
+	]
 	observe: {
 		nftables_state: scope: ["id"]
 	}

@@ -14,6 +14,11 @@ plugin: {
 	batch:   "packages"
 	undo:    "restore"
 	cleanup: "restore"
+	states: [
+		{word: "absent", when: observed: null},
+		{word: "installed", version: "version", when: observed: installed: true},
+		{word: "broken", version: "version"},
+	]
 	observe: {
 		package: scope: ["name"]
 		package_compare: scope: []

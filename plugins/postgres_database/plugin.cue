@@ -12,6 +12,10 @@ plugin: {
 	cleanup: "never"
 	restores: ["allow_connections", "connection_limit", "extensions", "owner"]
 	makes: [{kind: "database", field: "name"}]
+	states: [
+		{word: "absent", when: observed: null},
+		{word: "present", when: observed: exists: true},
+	]
 	observe: {
 		postgres_database: scope: ["id"]
 	}

@@ -12,6 +12,10 @@ plugin: {
 	cleanup: "redeclare"
 	restores: ["previous"]
 	makes: [{kind: "database_grant", field: "role"}]
+	states: [
+		{word: "absent", when: observed: null},
+		{word: "present", when: observed: exists: true},
+	]
 	observe: {
 		postgres_grant: scope: ["id"]
 	}

@@ -13,6 +13,10 @@ plugin: {
 	interprets: ["password"]
 	restores: ["bypassrls", "connection_limit", "createdb", "createrole", "expires", "inherit", "login", "member_of", "replication", "superuser"]
 	makes: [{kind: "database_role", field: "name"}]
+	states: [
+		{word: "absent", when: observed: null},
+		{word: "present", when: observed: exists: true},
+	]
 	observe: {
 		postgres_role: scope: ["id"]
 	}

@@ -14,6 +14,11 @@ plugin: {
 	undo:    "restore"
 	cleanup: "redeclare"
 	interprets: ["dialect", "secrets", "validate"]
+	states: [
+		{word: "present", when: observed: exists: true},
+		{word: "absent", when: facts: stat: exists: false},
+		{word: "absent", when: facts: line: too_large: false},
+	]
 	observe: {
 		file_stat: scope: ["path"]
 		entry_state: scope: ["id"]

@@ -12,6 +12,10 @@ plugin: {
 	cleanup: "redeclare"
 	interprets: ["user"]
 	conflicts: ["accounts", "ssh_key"]
+	states: [
+		{word: "absent", when: observed: null},
+		{word: "present", when: observed: exists: true},
+	]
 	observe: {
 		ssh_key_state: scope: ["user"]
 		user_entry: scope: ["user"]

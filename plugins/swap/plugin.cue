@@ -64,6 +64,11 @@ plugin: {
 	restores: ["active", "boot", "priority", "size"]
 	uses: ["path"]
 	makes: [{kind: "kernel", field: "path"}]
+	states: [
+		{word: "absent", when: observed: null},
+		{word: "active", when: observed: active: true},
+		{word: "inactive", when: observed: program: null},
+	]
 	observe: program_query: scope: ["id"]
 	apply: program_change: scope: ["id"]
 	programs: {

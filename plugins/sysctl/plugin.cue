@@ -13,6 +13,11 @@ plugin: {
 	restores: ["running", "state", "value"]
 	conflicts: ["sysctl"]
 	makes: [{kind: "file", field: "file"}, {kind: "kernel", field: "name"}]
+	states: [
+		{word: "present", when: observed: state: "present"},
+		{word: "absent", when: facts: boot_file: ""},
+		{word: "set-elsewhere"},
+	]
 	observe: {
 		sysctl_state: scope: ["id"]
 	}

@@ -14,6 +14,19 @@ plugin: {
 	undo:    "restore"
 	cleanup: "restore"
 	interprets: ["health", "reload_on", "restart_on", "unit_file", "validate"]
+	states: [
+		{word: "template", when: facts: null},
+		{word: "absent", when: observed: null},
+		{word: "failed", when: observed: active_state: "failed"},
+		// Such a service starts and ends at each run of its timer.
+		{word: "oneshot", when: facts: {service_type: "oneshot", remain_after_exit: false}},
+		{word: "running", when: observed: active: true},
+		{word: "restarting", when: observed: sub_state: "auto-restart"},
+		{word: "restarting", when: observed: sub_state: "auto-restart-queued"},
+		{word: "starting", when: observed: active_state: "activating"},
+		{word: "stopping", when: observed: active_state: "deactivating"},
+		{word: "stopped"},
+	]
 	observe: {
 		unit: scope: ["name"]
 	}

@@ -12,6 +12,10 @@ plugin: {
 	undo:    "redeclare"
 	cleanup: "never"
 	restores: ["name"]
+	states: [
+		{when: observed: name: "(unknown)"},
+		{word: "set"},
+	]
 	observe: {
 		timezone_state: scope: ["id"]
 	}

@@ -13,6 +13,11 @@ plugin: {
 	restores: ["previous", "state"]
 	conflicts: ["ufw"]
 	makes: [{kind: "kernel", field: "name"}]
+	states: [
+		{word: "absent", when: observed: null},
+		{word: "present", when: observed: state: "present"},
+		{word: "absent", when: observed: state: "absent"},
+	]
 	observe: {
 		ufw_state: scope: ["id"]
 	}

@@ -15,6 +15,10 @@ plugin: {
 	cleanup: "never"
 	interprets: ["group"]
 	conflicts: ["account_id", "accounts"]
+	states: [
+		{word: "absent", when: {observed: null, facts: user: unconfirmed: null}},
+		{word: "present", when: observed: exists: true},
+	]
 	observe: {
 		account: scope: ["group", "groups"]
 		shadow_entry: scope: ["name"]

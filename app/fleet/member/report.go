@@ -57,7 +57,8 @@ type last struct {
 }
 
 // Checked reports what a check has found. items has all that differs on the host, and recorded is the tape of a check of everything. The agent
-// calls it after each check that found something new, and after each check of everything.
+// calls it after each check that may have found something new, and after each check of everything. e is the engine that
+// has made these checks, so it knows the states of the resources.
 func (m *Member) Checked(ctx context.Context, e *engine.Engine, items []drift.Item, recorded *tape.Tape) {
 	answers, err := m.answers(ctx, e.Target().Catalog.Digest, items, recorded)
 	if err == nil {
@@ -168,9 +169,9 @@ func (m *Member) compose(ctx context.Context, e *engine.Engine, items []drift.It
 		signal(m.wake)
 	}
 	r.Approvals, r.ApplyError, r.Ciphertexts = answers, next.ApplyError, map[string]string{}
-	r.Updates, r.Dropped, r.Resources = updates, dropped, map[string][]string{}
+	r.Updates, r.Dropped = updates, dropped
 	for _, res := range e.Target().Resources {
-		r.Resources[res.Role] = append(r.Resources[res.Role], res.ID)
+		r.Declare(res.Role, res.ID, e.StateOf(res.ID))
 		maps.Copy(r.Ciphertexts, res.Ciphertexts)
 	}
 	if next.Digest, err = content(r); err != nil {
