@@ -76,17 +76,18 @@ type thisMachine struct {
 	inputs *watcher
 	due    *Due
 	found  Found
+	news   *news
 	// recording is the id of the last check that the agent has recorded, or is about to record.
 	recording atomic.Pointer[string]
 }
 
-// Found is called after a check of everything, and after each check that found another state than the one before. items has all that differs.
-// recorded is the tape of a check of everything, and nil otherwise.
+// Found is called after a check of everything, and after each check that may have found something
+// new. items has all that differs. recorded is the tape of a check of everything, and nil otherwise.
 type Found func(ctx context.Context, e *engine.Engine, items []drift.Item, recorded *tape.Tape)
 
 // ThisMachine returns a function for Config.Open. If the catalog cannot be used, the status of the host says why. found may be nil.
 func ThisMachine(c engine.Config, found Found) func(context.Context) (Host, error) {
-	recorded := ""
+	recorded, news := "", newNews()
 	return func(context.Context) (Host, error) {
 		if err := applying(c.StateDir); err != nil {
 			return nil, err
@@ -107,7 +108,8 @@ func ThisMachine(c engine.Config, found Found) func(context.Context) (Host, erro
 			return nil, err
 		}
 		recorded = ""
-		return &thisMachine{Engine: e, catalog: c.Catalog, watched: placesOf(e.Target().Resources), found: found}, nil
+		watched := placesOf(e.Target().Resources)
+		return &thisMachine{Engine: e, catalog: c.Catalog, watched: watched, found: found, news: news}, nil
 	}
 }
 
@@ -281,8 +283,10 @@ func (m *thisMachine) Check(ctx context.Context, ids map[string]bool, known []st
 	}
 	result := Result{Resources: len(m.watched), Known: known}
 	var selection plan.Selection
+	edited := map[string]bool{}
 	if ids != nil {
 		for _, d := range known {
+			edited[d.Resource.ID] = ids[d.Resource.ID]
 			ids[d.Resource.ID] = true
 		}
 		for _, w := range m.watched {
@@ -304,8 +308,8 @@ func (m *thisMachine) Check(ctx context.Context, ids map[string]bool, known []st
 		return result, err
 	}
 	m.differ, result.Known, result.Differ = report.Items, status.After(known, report), len(report.Items)
-	if m.found != nil && (ids == nil || len(result.Changes) > 0) {
-		m.found(ctx, m.Engine, report.Items, recorded)
+	if m.found != nil && (ids == nil || len(result.Changes) > 0 || m.hasNews(selection.Only, edited)) {
+		m.passOn(ctx, recorded)
 	}
 	if ids == nil {
 		result.Problem = errors.Join(m.watchInputs(), journal.PruneChecks(system, m.StateDir(), keptChecks))
