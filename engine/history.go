@@ -72,10 +72,10 @@ func (e *Engine) diffOf(ctx context.Context, id string) (rundiff.Diff, bool) {
 		d.Remark = "no diff was kept, because the scheduled check could not search the edit for secrets"
 	case err != nil:
 		d.Remark = "no diff was kept, because the contents could not be compared"
+	case c.TooLarge: // such a comparison is always marked as private
+		d.Remark = "no diff was kept, because the file is too large"
 	case c.Private || len(c.Have) == 0 && c.WillBePrivate:
 		d.Remark = "no diff was kept, because the file is not world-readable"
-	case c.TooLarge:
-		d.Remark = "no diff was kept, because the file is too large"
 	case !isText(c.Have) || !isText(c.Want):
 		d.Remark = "no diff was kept, because the file is not text"
 	default:
