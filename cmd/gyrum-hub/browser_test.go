@@ -212,9 +212,10 @@ var axe = sync.OnceValues(func() (string, error) {
 const axeRun = `axe.run(document, {runOnly: ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa", "wcag22aa", "best-practice"]})
 	.then(r => r.violations.map(v => ({ID: v.id, Help: v.help, Nodes: v.nodes.map(n => ({HTML: n.html}))})))`
 
-// accessible fails if axe finds something on the page.
+// accessible fails if axe finds something on the page, or if the page does not fit on a phone.
 func (b *browser) accessible(where string) {
 	b.t.Helper()
+	b.fits(where, 380)
 	source, err := axe()
 	if err != nil {
 		b.t.Fatal(err)
@@ -266,16 +267,24 @@ func (f *testFleet) simulate(hosts int) *simulated {
 	return s
 }
 
-func TestThePagesInABrowser(t *testing.T) {
+// browseEmptyHub returns a window in which an admin has signed in to a hub for simulated hosts.
+func browseEmptyHub(t *testing.T) *browser {
+	t.Helper()
 	if testing.Short() {
 		t.Skip("drives a browser")
 	}
+
 	f := newTestFleet(t, small)
 	f.stop()
 	<-f.end
 	f.heartbeat = time.Hour // simulated hosts send none, and must not turn silent on a slow machine
 	f.start(f.state)
-	b := newBrowser(t, f)
+	return newBrowser(t, f)
+}
+
+func TestThePagesInABrowser(t *testing.T) {
+	b := browseEmptyHub(t)
+	f := b.f
 	b.accessible("an empty fleet")
 	b.picture("empty")
 	s := f.simulate(600)
@@ -380,7 +389,7 @@ func TestThePagesInABrowser(t *testing.T) {
 			return slices.ContainsFunc(v.Changes, func(c view.Change) bool { return len(c.Diff) > 10_000 })
 		})
 		b.open("/infra/hosts/" + r.Host)
-		b.eval[chromedp.Void](`document.querySelector("#item-0 a").click()`)
+		b.eval[chromedp.Void](`document.querySelector("tr[id^=item-] a").click()`)
 		b.await(`document.readyState === "complete" && document.querySelector("#what") !== null`)
 		took := b.eval[float64](`performance.getEntriesByType("navigation")[0].domContentLoadedEventEnd`)
 		open := b.eval[bool](`document.querySelector("details").open`)
@@ -392,20 +401,10 @@ func TestThePagesInABrowser(t *testing.T) {
 
 	t.Run("small and large screens", func(t *testing.T) {
 		b := b.in(t)
-		for _, width := range []int64{320, 3840} {
-			b.send(emulation.SetDeviceMetricsOverride, emulation.SetDeviceMetricsOverrideParams{
-				Width: width, Height: 800, DeviceScaleFactor: 1, Mobile: width < 500,
-			})
-			for _, path := range []string{"/infra", "/infra/hosts", "/infra/hosts/web-1", "/infra/hosts/web-2", "/infra/events", "/infra/rollouts"} {
-				b.open(path)
-				wider := b.eval[int](`document.documentElement.scrollWidth - innerWidth`)
-				if wider > 0 {
-					t.Errorf("%s is %d pixels wider than a screen of %d", path, wider, width)
-				}
-			}
-			b.picture(fmt.Sprintf("wide-%d", width))
+		for _, path := range []string{"", "/hosts", "/hosts/web-1", "/hosts/web-2", "/events", "/rollouts"} {
+			b.open("/infra" + path)
+			b.fits(path, 320, 3840)
 		}
-		b.send(emulation.ClearDeviceMetricsOverride, cdp.Empty{})
 	})
 
 	t.Run("without scripts", func(t *testing.T) {

@@ -90,21 +90,14 @@ type moved string
 
 func (m moved) Error() string { return "it is at " + string(m) + " now" }
 
-// revision names the state of the fleet. It changes with each start of the hub.
-func (s *Server) revision() string {
-	n, _ := s.Fleet.News()
-	return fmt.Sprintf("%x-%d", s.started.UnixMilli(), n)
-}
-
 // show registers a page. It has a twin with the same data as JSON, and lists also have one as CSV.
 func (s *Server) show(mux *router, pattern, name string, load loader) {
 	handle := func(w http.ResponseWriter, r *http.Request) {
 		who := s.session(r)
 		w.Header().Set("Cache-Control", "no-store")
-		live := r.Header.Get("Gyrum-Live") != "" // a page that brings itself up to date
 		asJSON, asCSV := strings.HasSuffix(r.URL.Path, ".json"), strings.HasSuffix(r.URL.Path, ".csv")
 		if !who.May(view.Viewer) {
-			if asJSON || asCSV || live {
+			if asJSON || asCSV || isLive(r) {
 				s.answer(w, nil, s.forbid(who, view.Viewer))
 			} else if err := s.Store.Outage(); err != nil {
 				s.fail(w, r, nil, err)
@@ -142,14 +135,8 @@ func (s *Server) show(mux *router, pattern, name string, load loader) {
 		if stale != nil {
 			made.Content = staleNotice(stale) + made.Content
 		}
-		if live {
-			w.Header().Set("Content-Type", "text/html; charset=utf-8")
-			w.Header().Set("Gyrum-Revision", made.Revision)
-			_, _ = w.Write([]byte(made.Content))
-			return
-		}
 		made.Who = who
-		s.frame(w, http.StatusOK, made)
+		s.frame(w, r, http.StatusOK, made)
 	}
 	mux.HandleFunc("GET "+pattern, handle)
 	if !strings.HasSuffix(pattern, "}") { // the last part of the others can end in .json
@@ -225,7 +212,10 @@ func (s *Server) fail(w http.ResponseWriter, r *http.Request, who *view.Session,
 	if r.Method == http.MethodPost {
 		p.Back = cameFrom(r)
 	}
-	s.render(w, status, "error", p)
+	if status == http.StatusNotFound && isLive(r) { // the open page says that its subject has gone, until it is back
+		p.Revision = s.revision()
+	}
+	s.render(w, r, status, "error", p)
 }
 
 // cameFrom returns the page of the hub on which somebody has pressed a button.
@@ -238,12 +228,12 @@ func cameFrom(r *http.Request) string {
 }
 
 // render writes a page that nobody shares.
-func (s *Server) render(w http.ResponseWriter, status int, name string, c content) {
+func (s *Server) render(w http.ResponseWriter, r *http.Request, status int, name string, c content) {
 	if err := fill(c.head(), name, c); err != nil {
 		s.broken(w, err)
 		return
 	}
-	s.frame(w, status, *c.head())
+	s.frame(w, r, status, *c.head())
 }
 
 func (s *Server) broken(w http.ResponseWriter, err error) {
@@ -251,15 +241,22 @@ func (s *Server) broken(w http.ResponseWriter, err error) {
 	http.Error(w, "the page could not be rendered; the hub's log says why", http.StatusInternalServerError)
 }
 
-// frame writes a page with its header and footer.
-func (s *Server) frame(w http.ResponseWriter, status int, p page) {
+// frame writes a page with its header and footer. A page that is open already gets only the content.
+func (s *Server) frame(w http.ResponseWriter, r *http.Request, status int, p page) {
+	w.Header().Set("Content-Type", "text/html; charset=utf-8")
+	w.Header().Set("Cache-Control", "no-store")
+	if isLive(r) {
+		w.Header().Set("Gyrum-Revision", p.Revision)
+		w.WriteHeader(status)
+		_, _ = w.Write([]byte(p.Content))
+		return
+	}
+
 	var out bytes.Buffer
 	if err := pages["error"].ExecuteTemplate(&out, "layout", &p); err != nil {
 		s.broken(w, err)
 		return
 	}
-	w.Header().Set("Content-Type", "text/html; charset=utf-8")
-	w.Header().Set("Cache-Control", "no-store")
 	w.WriteHeader(status)
 	_, _ = w.Write(visible(out.Bytes()))
 }
@@ -291,44 +288,6 @@ func stamp(t time.Time) string {
 	}
 	return t.UTC().Format(time.RFC3339)
 }
-
-// live tells a page when something has changed. A page that was not shown for a while gets the newest state at once, and fetches itself again if
-// that is not what it has.
-func (s *Server) live(w http.ResponseWriter, r *http.Request) {
-	if who := s.session(r); !who.May(view.Viewer) {
-		s.answer(w, nil, s.forbid(who, view.Viewer))
-		return
-	}
-	w.Header().Set("Content-Type", "text/event-stream")
-	w.Header().Set("X-Accel-Buffering", "no") // nginx would hold the events back
-	w.Header().Set("Cache-Control", "no-store")
-	if r.Method == http.MethodHead { // somebody asks whether the session still counts
-		return
-	}
-	out := http.NewResponseController(w)
-	for {
-		_, next := s.Fleet.News()
-		sent := time.Now()
-		if _, err := fmt.Fprintf(w, "retry: 3000\ndata: %s\n\n", s.revision()); err != nil || out.Flush() != nil {
-			return
-		}
-		select {
-		case <-r.Context().Done():
-			return
-		case <-s.stopped:
-			return
-		case <-next:
-			time.Sleep(together - time.Since(sent)) // the first change at once, and then some together
-		case <-time.After(keepOpen):
-		}
-	}
-}
-
-const (
-	together = 250 * time.Millisecond
-	// keepOpen is how often something is sent, so that proxies do not close the connection.
-	keepOpen = 20 * time.Second
-)
 
 // part returns the rows of a list that a request is for, and the addresses of those before and after.
 func part[T any](r *http.Request, all []T) (rows []T, before, after string) {

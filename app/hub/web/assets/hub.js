@@ -1,5 +1,5 @@
 // Keeps the page up to date, and gives it keys. Without this script, everything works too; the page then shows its state until it is loaded again.
-"use strict";
+import { morph } from "./morph.js";
 
 const main = document.querySelector("main");
 const stored = (name) => { try { return localStorage.getItem(name); } catch { return null; } };
@@ -16,125 +16,129 @@ function notice(id, text, button, act) {
 	b.onclick = act;
 }
 
-// Live updates. An event only says that something has changed. The page then fetches itself again, and what changed takes its place.
-let paused = stored("paused") === "yes";
-let shown = document.body.dataset.revision;
-let fetching = false, wanted = false, waiting = null;
+// Live updates. An event names the hub's revision, which changes with the fleet and at least every 20 seconds. The page
+// then fetches itself again. So all times are the hub's, and the script never lets one grow older by itself.
+let shown = document.body.dataset.revision, shownAt = Date.now(), announced = shown;
+let paused = stored("paused") === "yes", fetching = false;
+// trouble says why the page cannot follow the hub, and can have a button. It is null while the page can.
+let trouble = null;
+// place is the element of the content that last had the focus.
+let place = main;
+main.addEventListener("focusin", (e) => { place = e.target; });
+
+const exact = (time) => new Date(time).toUTCString().replace(/^\w+, 0?(.+) (\d+:\d+):.*/, "$1, $2 UTC");
+
+// explain says whether the page is current. Where it is not, "just now" would become false, so times are exact there.
+function explain() {
+	const state = ` This page shows the state of ${exact(shownAt)}.`;
+	notice("paused", paused ? "Live updates are paused." + state : "", "Resume", togglePause);
+	notice("trouble", trouble && !paused ? trouble.text + state : "", trouble?.button, () => location.reload());
+
+	for (const t of main.querySelectorAll(`${paused || trouble ? "" : ".outdated"} time:not(.exact)`)) {
+		t.classList.add("exact");
+		t.textContent = exact(t.dateTime);
+	}
+}
+
+// show puts new content into the page. If rows come or go, the reader decides when.
+function show(content, holdRows) {
+	const n = morph(main, content, holdRows);
+	notice("rows", n === 0 ? "" : `${n} ${n === 1 ? "row was" : "rows were"} added or removed.`, "Show", (e) => {
+		if (e.target === document.activeElement) (place.isConnected ? place : main).focus({ preventScroll: true });
+		show(content, false);
+		explain();
+	});
+}
+
+// load fetches the page and shows it. It returns the trouble, or null.
+async function load() {
+	const answer = await fetch(location.href, { headers: { "Gyrum-Live": "1" }, signal: AbortSignal.timeout(30000) });
+	const page = new DOMParser().parseFromString(await answer.text(), "text/html");
+	if (paused) return null;
+	if (answer.status === 401) return { text: "You are signed out.", button: "Sign in" };
+	if (answer.redirected) {
+		if (!document.querySelector("input:focus")) location.replace(answer.url);
+		return { text: "This page has moved.", button: "Follow" };
+	}
+
+	const revision = answer.headers.get("Gyrum-Revision"); // the error page of a proxy has none
+	if (!revision) return { text: page.querySelector("#sentence")?.textContent ?? "No connection to the hub." };
+	[shown, shownAt] = [revision, Date.now()];
+	show(page.body, true);
+	return null;
+}
 
 async function update() {
-	if (fetching) { wanted = true; return; }
+	if (fetching || paused) return;
 	fetching = true;
-	try {
-		const answer = await fetch(location.href, { headers: { "Gyrum-Live": "1" } });
-		if (answer.status === 401) {
-			notice("trouble", "You are signed out. This page is out of date.", "Sign in", () => location.reload());
-			return;
-		}
-		if (answer.redirected) { location.replace(answer.url); return; }
-		if (answer.status === 404) { location.reload(); return; }
-		if (answer.status === 503) notice("trouble", "This page is out of date: " + await answer.text());
-		if (!answer.ok) return;
-		shown = answer.headers.get("Gyrum-Revision");
-		place(new DOMParser().parseFromString(await answer.text(), "text/html").body);
-	} catch { /* the next event tries again */ } finally {
-		fetching = false;
-		if (wanted) { wanted = false; setTimeout(update, 500); }
-	}
+	const before = announced;
+	trouble = await load().catch(() => ({ text: "No connection to the hub." }));
+	fetching = false;
+	explain();
+	if (announced !== before && announced !== shown) setTimeout(update, 500);
 }
 
-const rows = (root) => [...root.querySelectorAll("tr[id]")];
-
-// place puts new content into the page. Rows that exist change where they are. If rows come or go, the reader decides when.
-function place(next) {
-	const after = new Set(rows(next).map((r) => r.id)), before = rows(main);
-	const gone = before.filter((r) => !after.has(r.id)), come = after.size - (before.length - gone.length);
-	if (before.length === 0 && !main.contains(document.activeElement)) { // there is nothing to lose
-		main.replaceChildren(...next.childNodes);
-		return;
-	}
-	morph(main, next);
-	for (const r of gone) r.classList.add("outdated");
-	waiting = gone.length + come > 0 ? next : null;
-	const n = gone.length + come;
-	notice("rows", n === 0 ? "" : n === 1 ? "1 row was added or removed." : n + " rows were added or removed.", "Show", () => {
-		const top = scrollY;
-		main.replaceChildren(...waiting.childNodes);
-		notice("rows", "");
-		scrollTo(0, top);
-		main.focus({ preventScroll: true });
-	});
+function togglePause() {
+	paused = !paused;
+	store("paused", paused ? "yes" : "no");
+	labelPause();
+	explain();
+	update();
 }
 
-// morph makes one element like another, and leaves alone what is the same, what somebody has opened, and what somebody has selected.
-function morph(old, next) {
-	if (old.isEqualNode(next) || old.id === "filter" && next.id === "filter" && old.contains(document.activeElement)) return;
-	const selection = getSelection();
-	if (!selection.isCollapsed && selection.containsNode(old, true) && old.children.length === 0) return;
-	for (const a of next.attributes) if (a.name !== "open" && old.getAttribute(a.name) !== a.value) old.setAttribute(a.name, a.value);
-	if (old.tagName === "TBODY") {
-		for (const r of old.children) {
-			const same = next.querySelector("#" + CSS.escape(r.id));
-			if (same) morph(r, same);
-		}
-		return;
-	}
-	const a = [...old.children], b = [...next.children];
-	if (a.length > 0 && a.length === b.length && a.every((e, i) => e.tagName === b[i].tagName) && textOf(old) === textOf(next)) {
-		a.forEach((e, i) => morph(e, b[i]));
-		return;
-	}
-	const links = (e) => [...e.querySelectorAll("a, button, summary")], focus = links(old).indexOf(document.activeElement);
-	old.replaceChildren(...[...next.childNodes].map((n) => n.cloneNode(true)));
-	if (focus >= 0) links(old)[focus]?.focus({ preventScroll: true });
+const pause = document.getElementById("pause");
+function labelPause() {
+	pause.hidden = false;
+	pause.textContent = paused ? "Resume live updates" : "Pause live updates";
 }
 
-// textOf returns the text that is directly in an element.
-const textOf = (e) => [...e.childNodes].filter((n) => n.nodeType === 3).map((n) => n.data.trim()).join(" ");
-
-if (shown && window.EventSource) {
-	let lost = null, timer = null;
-	const source = new EventSource("/infra/live");
-	source.addEventListener("message", (e) => {
-		clearTimeout(timer);
-		lost = timer = null;
-		notice("trouble", "");
-		if (e.data !== shown && !paused) update();
-	});
-	source.addEventListener("error", () => {
-		lost ??= new Date().toLocaleTimeString([], { hour: "2-digit", minute: "2-digit" });
-		timer ??= setTimeout(async () => {
-			const answer = await fetch("/infra/live", { method: "HEAD" }).catch(() => null);
-			if (answer?.status === 401) notice("trouble", "You are signed out. This page is out of date.", "Sign in", () => location.reload());
-			else notice("trouble", "No connection to the hub since " + lost + ". This page is out of date.");
-		}, 3000);
-	});
-	const pause = document.getElementById("pause");
-	const label = () => { pause.hidden = false; pause.textContent = paused ? "Resume live updates" : "Pause live updates"; };
-	pause.addEventListener("click", () => {
-		paused = !paused;
-		store("paused", paused ? "yes" : "no");
-		label();
-		if (!paused) update();
-	});
-	label();
+// A browser does not connect again after an error status, and does not notice a connection that has died silently.
+// So the page does that itself at the time due, which each event postpones.
+const afterSilence = 45000, afterError = 3000;
+let source, due;
+function listen() {
+	source?.close();
+	source = new EventSource("/infra/live");
+	due = Date.now() + afterSilence;
+	source.onmessage = (e) => {
+		[announced, due] = [e.data, Date.now() + afterSilence];
+		if (announced !== shown || trouble) update();
+	};
+	source.onerror = () => {
+		source.close();
+		due = Date.now() + afterError;
+	};
 }
 
-// Times grow older while somebody looks at them.
-setInterval(() => {
-	for (const t of document.querySelectorAll("time")) {
-		const seconds = (Date.now() - Date.parse(t.dateTime)) / 1000, past = Math.abs(seconds);
-		const [n, unit] = past < 3600 ? [past / 60, "minute"] : past < 172800 ? [past / 3600, "hour"] : [past / 86400, "day"];
-		const text = past < 60 ? "just now" : Math.floor(n) + " " + unit + (Math.floor(n) === 1 ? "" : "s") + (seconds < 0 ? " from now" : " ago");
-		if (!t.classList.contains("exact") && t.textContent !== text) t.textContent = text;
-	}
-}, 30000);
+if (shown) {
+	listen();
+	setInterval(() => {
+		if (Date.now() < due) return;
+		listen();
+		update();
+	}, 1000);
+
+	pause.addEventListener("click", togglePause);
+	labelPause();
+	explain();
+	// A click on "Show" takes neither the focus nor the selection.
+	document.querySelector("#rows button").addEventListener("mousedown", (e) => e.preventDefault());
+}
 
 setInterval(() => {
-	for (const t of paused ? [] : document.querySelectorAll(".countdown")) {
+	for (const t of paused || trouble ? [] : document.querySelectorAll(".countdown")) {
 		const s = Math.max(0, Math.floor((Date.parse(t.dateTime) - Date.now()) / 1000)), m = Math.floor(s / 60), h = Math.floor(m / 60);
 		t.textContent = m < 1 ? `${s} s` : h < 1 ? `${m} min ${s % 60} s` : h < 24 ? `${h} h ${m % 60} min` : `${Math.floor(h / 24)} d ${h % 24} h`;
 	}
 }, 1000);
+
+// A double click sends a form once. Otherwise the browser would show the answer to the second, such as a used link.
+let sent = null;
+addEventListener("submit", (e) => {
+	if (e.target.method !== "post") return;
+	if (e.target === sent?.target && e.timeStamp - sent.timeStamp < 2000) e.preventDefault();
+	else sent = { target: e.target, timeStamp: e.timeStamp };
+});
 
 // Keys, as in other tools for operators. They can be switched off, because some people speak to their computer.
 const keys = document.getElementById("keys");
@@ -147,11 +151,8 @@ if (keys) describe();
 function step(by) {
 	const links = [...main.querySelectorAll("tbody th a")];
 	if (links.length === 0) return;
-	const at = links.findIndex((a) => a === document.activeElement || a.closest("tr").classList.contains("at"));
-	main.querySelector("tr.at")?.classList.remove("at");
-	const next = links[Math.min(links.length - 1, Math.max(0, at + by))];
-	next.closest("tr").classList.add("at");
-	next.focus();
+	const at = links.indexOf(place);
+	links[Math.min(links.length - 1, Math.max(0, at + by))].focus();
 }
 
 addEventListener("keydown", (e) => {
