@@ -28,6 +28,8 @@ type hostPage struct {
 	At     time.Time
 	// Known is set if the host still reports. Otherwise the page shows what was true once.
 	Known bool
+	// Patch is the command that installs the updates. It is empty if none would be accepted.
+	Patch string
 	// HasNoDrift is set if the report says so.
 	HasNoDrift bool
 	// Roles has what differs, Warnings what is worth knowing besides, and Declared all resources.
@@ -119,6 +121,7 @@ func (s *Server) hostPage(r *http.Request, who *view.Session) (content, any, err
 		p.leftByRollout = s.leftOnHost(who, row, report)
 		if report.Updates != nil {
 			p.Packages = report.Updates.Packages
+			p.Patch = s.Fleet.PatchCommand(row, p.Packages, time.Now())
 		}
 		if report.Health != nil && row.Health == view.Degraded {
 			p.Findings = slices.Concat(report.Health.Findings, fleet.Problems(report))
