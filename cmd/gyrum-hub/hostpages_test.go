@@ -146,7 +146,7 @@ func TestTheSearchAsksForStates(t *testing.T) {
 		{"package:curl", "", []string{"No host declares package:curl", onlyDeclared}},
 		{"systemd_unit:gyrum-prober=running", "", []string{"Try systemd_unit:gyrum-prober.service=running"}},
 		{"differs:systemd_unit:gyrum-prober", "", []string{"Try differs:systemd_unit:gyrum-prober.service"}},
-		{"web roles:app", "", []string{"The key roles: is unknown", "Try web role:app"}},
+		{"web roles:app", "", []string{"The key roles: is unknown", "Try web role:app", "!=unknown"}},
 		{"web-2 -roles:web", "web-2", []string{"Try web-2 -role:web"}},
 		{"WEB-1", "web-1", nil},
 	} {
@@ -169,10 +169,10 @@ func TestTheSearchAsksForStates(t *testing.T) {
 	if testing.Short() {
 		return
 	}
-	out, _ := f.run("gyrum fleet status package:gyrum-prober; gyrum fleet status roles:web; gyrum fleet approve --why x package:a=absent")
+	out, _ := f.run("gyrum fleet status package:gyrum-prober; gyrum fleet status roles:web; " +
+		"gyrum fleet approve --why x package:a=absent")
 	wantText(t, out, "web-1    package:gyrum-prober: installed 1.2-1 (reported ", "web-2    package:gyrum-prober: absent",
 		"installed 1.2-1 (last known, reported ", "Try: role:web", "a host can verify only")
-	t.Log(out)
 }
 
 func TestASilenceStaysInTheTimeline(t *testing.T) {

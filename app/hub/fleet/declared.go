@@ -50,7 +50,9 @@ func declaredIn(r *message.Report) declared {
 	}
 
 	var ids, words strings.Builder
-	var versions []unique.Handle[string]
+	ids.Grow(2 << 10) // enough for most hosts
+	words.Grow(1 << 9)
+	versions := make([]unique.Handle[string], 0, 64)
 	for _, role := range slices.Sorted(maps.Keys(r.Resources)) {
 		for id, found := range r.DeclaredBy(role) {
 			ids.WriteString(strings.ReplaceAll(id, terminator, "?"))
@@ -63,7 +65,8 @@ func declaredIn(r *message.Report) declared {
 			words.WriteString(terminator)
 		}
 	}
-	d.ids, d.words, d.versions = unique.Make(ids.String()), unique.Make(words.String()), slices.Clone(versions)
+	d.ids, d.words = unique.Make(ids.String()), unique.Make(words.String())
+	d.versions = append(d.versions, versions...) // without the spare capacity
 	return d
 }
 

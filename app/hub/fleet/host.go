@@ -259,10 +259,16 @@ func (h *Host) matches(selection filter.Filter, row *view.Host, now time.Time) b
 	return selection.IsEmpty() || selection.Match(h.about(row), now)
 }
 
-// about returns what filters can ask about a host.
+// about returns what filters can ask about a host, apart from its resources.
 func (h *Host) about(row *view.Host) *filter.Host {
 	about := &filter.Host{Name: h.Name, Roles: row.Roles, Labels: row.Labels, State: row.State, Seen: h.Seen, Catalog: row.Revision, Pool: row.Pool, Health: row.Health}
-	about.Drifts, about.Has = row.Drifts(), h.declared.has
+	about.Drifts = row.Drifts()
+	return about
+}
+
+// addResources adds what the terms of filters ask for.
+func (h *Host) addResources(about *filter.Host, row *view.Host) {
+	about.Has = h.declared.has
 	if h.declared.isListed() && isCurrent(row) {
 		about.Resources = h.declared.all
 	} else if h.declared.isListed() {
@@ -276,5 +282,4 @@ func (h *Host) about(row *view.Host) *filter.Host {
 		}
 		return false
 	}
-	return about
 }

@@ -66,6 +66,7 @@ func (s *search) finds(h *Host, row *view.Host, now time.Time) bool {
 	if !s.others.Match(about, now) {
 		return false
 	}
+	h.addResources(about, row)
 	s.selected = append(s.selected, about)
 	if !h.declared.isListed() {
 		s.unlisted++
@@ -123,19 +124,20 @@ func (s *search) explain(found int) *view.Search {
 		}
 	}
 
-	asksState := slices.IndexFunc(s.terms, func(t *filter.Term) bool { return t.State != "" })
+	var note view.SearchNote
+	asksState := slices.ContainsFunc(s.terms, func(t *filter.Term) bool { return t.State != "" })
 	switch {
 	case s.undecided > 0:
-		note := view.SearchNote{Text: fmt.Sprintf("The search leaves out %s on which the state is unknown.",
-			words.Count(s.undecided, "host"))}
-		if t := s.terms[asksState]; len(s.terms) == 1 {
-			note.Try = s.replace(t, t.ID+"="+filter.Unknown)
-		}
-		result.Notes = append(result.Notes, note)
-	case s.unlisted > 0 && asksState < 0:
-		text := fmt.Sprintf("The hub does not know the resources of %s.", words.Count(s.unlisted, "host"))
-		result.Notes = append(result.Notes, view.SearchNote{Text: text})
+		note.Text = "The search leaves out " + words.Count(s.undecided, "host") + " on which the state is unknown."
+	case s.unlisted > 0 && !asksState:
+		note.Text = "The hub does not know the resources of " + words.Count(s.unlisted, "host") + "."
+	default:
+		return result
 	}
+	if t := s.terms[0]; len(s.terms) == 1 && t.State != filter.Unknown && s.isDeclared(t.Like) {
+		note.Try = s.replace(t, t.ID+"="+filter.Unknown)
+	}
+	result.Notes = append(result.Notes, note)
 	return result
 }
 

@@ -69,8 +69,10 @@ func (p *hostPage) Knows(id string) bool {
 	return slices.ContainsFunc(p.Rollouts, func(r view.HostRollout) bool { return r.ID == id })
 }
 
-// Found returns the state and the version of a resource.
-func (p *hostPage) Found(id string) string { return cmp.Or(p.resources[id].Found(), filter.Unknown) }
+// Resource returns a resource with its state, which is unknown if the report does not declare it.
+func (p *hostPage) Resource(id string) view.Resource {
+	return cmp.Or(p.resources[id], view.NewResource(id, drift.State{}))
+}
 
 // roleItems is what differs in a role of a host.
 type roleItems struct {

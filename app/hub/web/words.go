@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"html/template"
+	"slices"
 	"strings"
 	"time"
 	"unicode"
@@ -32,6 +33,7 @@ var functions = template.FuncMap{
 	"lines":     diffLines, "long": func(diff string) bool { return strings.Count(diff, "\n") > 500 }, "changed": changed,
 	"length": length, "until": time.Until, "capital": capital, "titled": titled,
 	"headline": headline, "details": details,
+	"byName": func(hosts []string) []string { return slices.SortedFunc(slices.Values(hosts), words.CompareNames) },
 }
 
 // verbs are the words for actions in a sentence.
