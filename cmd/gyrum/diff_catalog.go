@@ -151,7 +151,12 @@ func markdownChanges(r compare.Result) string {
 				sign = "#"
 			}
 			fmt.Fprintln(&b, strings.TrimSpace(strings.Join([]string{sign, c.ID, changedFields(c.Change)}, " ")))
-			for _, l := range c.lines() {
+			// The size of a comment is limited.
+			lines, remark := filediff.Limited(c.lines(), "gyrum diff-catalog without -o markdown")
+			if remark != "" {
+				lines = append(lines, remark)
+			}
+			for _, l := range lines {
 				fmt.Fprintln(&b, strings.ReplaceAll(l, "```", "` ` `"))
 			}
 		}

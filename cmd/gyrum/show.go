@@ -13,6 +13,8 @@ import (
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/engine/undo"
 	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/util/advice"
+	"gyrum.ai/internal/util/tool"
 )
 
 func newShowCmd(p *program) *cobra.Command {
@@ -73,8 +75,19 @@ func (d recordedDiffs) of(it drift.Item) (lines []string, remark string) {
 	return d[it.Resource.ID].Lines, d[it.Resource.ID].Remark
 }
 
+// shorten cuts the long diffs of a run, and names the command that shows each of them whole.
+func (d recordedDiffs) shorten(run string) {
+	for id, shown := range d {
+		command := advice.Command("show", tool.ShellQuote(run+"#"+id))
+		if lines, remark := filediff.Limited(shown.Lines, command); remark != "" {
+			d[id] = filediff.Shown{Lines: lines, Remark: remark}
+		}
+	}
+}
+
 func (p *program) showRun(r *local.Run) {
 	diffs := p.recordedDiffs(r)
+	diffs.shorten(r.Summary.RunID)
 	o := text.Options{Verbose: p.flags.verbose, Quiet: p.flags.quiet, Diff: diffs.of}
 	if r.Report != nil {
 		p.print(struct {

@@ -6,13 +6,7 @@ import (
 	"gyrum.ai/app/protocol/message"
 	"gyrum.ai/app/ui/filediff"
 	"gyrum.ai/engine"
-	"gyrum.ai/internal/drift"
 )
-
-func (m *Member) diffs(ctx context.Context, e *engine.Engine, items []drift.Item, changes map[string]string) map[string]string {
-	texts, _ := diffsOf(ctx, e, &message.Report{Items: items, Changes: changes})
-	return texts
-}
 
 // diffsOf returns the lines that the items of a report would change, and what is missing from
 // them, by the ids of their resources.

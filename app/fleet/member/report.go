@@ -148,7 +148,8 @@ func (m *Member) compose(ctx context.Context, e *engine.Engine, items []drift.It
 	if r.Changes, r.Change, err = plan.ChangeDigests(engine.Types(e.Plugins()), items); err != nil {
 		return err
 	}
-	r.Items, r.Diffs = items, m.diffs(ctx, e, items, r.Changes)
+	r.Items = items
+	r.Diffs, r.Unshown = diffsOf(ctx, e, &r)
 	if known != nil && known.Apply != nil && known.Apply.ID != m.last.Apply {
 		next.Apply, next.ApplyError = known.Apply.ID, ""
 		if log, err := journal.Read(m.System, m.StateDir, known.Apply.ID); err == nil {

@@ -1,6 +1,7 @@
 package view
 
 import (
+	"bytes"
 	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
@@ -51,6 +52,25 @@ type Change struct {
 
 // ChangesOf returns the items of a report as changes of its host, in their order. Equal changes of different hosts have the same Key.
 func ChangesOf(r *message.Report) []Change {
+	changes := WholeChangesOf(r)
+	for i := range changes {
+		c := &changes[i]
+		diff := NewDiff(c.Diff, r.Unshown[c.Resource.ID])
+		c.Unshown, c.ChangedLines = diff.Unshown, diff.Changed()
+
+		switch {
+		case c.Unshown.Reason == "":
+		case c.Unshown.Reason != message.DiffMayBeCut:
+			c.Key = described(c, string(c.Unshown.Reason), fmt.Sprint(c.Unshown.Lines))
+		case bytes.Contains(r.Items[i].Observed, []byte(`"hmac-sha256:`)):
+			c.Key = described(c, r.Host) // neither its digest nor its diff covers the rest of the file
+		}
+	}
+	return changes
+}
+
+// WholeChangesOf is ChangesOf for the diffs of a plan, which say themselves what they lack.
+func WholeChangesOf(r *message.Report) []Change {
 	history := map[string]status.Difference{}
 	if r.Status != nil {
 		for _, d := range r.Status.Differences {
@@ -98,7 +118,7 @@ func interrupts(it *drift.Item) bool {
 }
 
 // described identifies a change with everything that the host says about it. So no host can describe to an approver what changes on others.
-func described(c *Change) string {
+func described(c *Change, more ...string) string {
 	all := sha256.New()
 	put := func(texts ...string) {
 		for _, text := range texts {
@@ -116,6 +136,7 @@ func described(c *Change) string {
 	if c.Diff != "" {
 		put(c.Diff) // with its context, because the digest lacks the old content of a private file
 	}
+	put(more...)
 	return hex.EncodeToString(all.Sum(nil)[:10])
 }
 

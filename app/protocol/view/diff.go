@@ -29,6 +29,9 @@ func (c Change) OtherChanges() []drift.Change {
 // NewDiff returns the diff that a host has sent, without the notice that Notice replaces.
 func NewDiff(text string, unshown message.Unshown) Diff {
 	unshown.Lines = min(max(0, unshown.Lines), maxUnshown)
+	if unshown.Reason == "" {
+		unshown.Lines = 0
+	}
 	lastLine := strings.LastIndex(text, "\n") + 1
 
 	switch {
@@ -84,20 +87,20 @@ func (d Diff) Notice() string {
 	return "The changed lines are not shown, because " + why + "."
 }
 
+// Advice is Notice, followed by the way to see all lines. command prints the plan on the host.
+func (d Diff) Advice(command string) string {
+	if flags := d.explanation().flags; flags != "" {
+		return fmt.Sprintf("%s On the host, %s %s shows all of them.", d.Notice(), command, flags)
+	}
+	return d.Notice()
+}
+
 // Command returns what shows all changed lines on the host before the apply, or "" if nothing does.
 func (d Diff) Command() string {
-	if flags := d.Flags(); flags != "" {
+	if flags := d.explanation().flags; flags != "" {
 		return "sudo gyrum check " + flags
 	}
 	return ""
-}
-
-// Flags returns the flags with which a plan on the host has the missing lines, or "".
-func (d Diff) Flags() string {
-	if d.Unshown.Reason == "" {
-		return ""
-	}
-	return d.explanation().flags
 }
 
 // IsInJournal reports whether the missing lines are of a kind that a host records with an apply.

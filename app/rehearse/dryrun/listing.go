@@ -177,9 +177,6 @@ func (l *listing) diff(path string, before, after hostscan.Entry) []string {
 		return nil
 	}
 	lines := filediff.Between(texts[0], texts[1])
-	if len(lines) > filediff.MaxLines {
-		lines = append(lines[:filediff.MaxLines], fmt.Sprintf(" (%d more lines)", len(lines)-filediff.MaxLines))
-	}
 	filediff.HideSecrets(lines)
 	var stored secrettrace.Set
 	names, _ := filepath.Glob(discover.SecretsDir + "/*")

@@ -1,6 +1,7 @@
 package filediff
 
 import (
+	"cmp"
 	"os"
 
 	"gyrum.ai/engine"
@@ -35,23 +36,27 @@ func OpenVersion(worktree, version string, store *plugin.Store) (c *engine.Catal
 	}, nil
 }
 
-// Changed returns the lines of a content that differ, with some lines around them.
+// Changed returns the lines of a content that differ, with some lines around them, or one line
+// that says why it cannot.
 func Changed(c compare.Change) []string {
-	if c.Change != compare.Changed || c.Before == nil || c.Before.Content == nil || c.After.Content == nil || max(c.Before.Content.Size, c.After.Content.Size) > catalog.MaxFile {
+	if c.Change != compare.Changed || c.Before == nil || c.Before.Content == nil || c.After.Content == nil {
 		return nil
 	}
-	was, err := c.Before.Content.Open()
-	if err != nil {
+	before, after := c.Before.Content, c.After.Content
+	if before.SHA256 == after.SHA256 {
 		return nil
 	}
-	now, err := c.After.Content.Open()
-	if err != nil || !IsText(was) || !IsText(now) {
-		return nil
+	if max(before.Size, after.Size) > catalog.MaxFile {
+		return []string{"(too large to compare by lines)"}
 	}
-	lines := Between(was, now)
-	HideSecrets(lines)
-	if len(lines) > MaxLines {
-		lines = append(lines[:MaxLines:MaxLines], "(more lines are not shown)")
+
+	was, errBefore := before.Open()
+	now, errAfter := after.Open()
+	switch err := cmp.Or(errBefore, errAfter); {
+	case err != nil:
+		return []string{"(the contents cannot be compared: " + err.Error() + ")"}
+	case !IsText(was) || !IsText(now):
+		return []string{"(not text)"}
 	}
-	return lines
+	return withoutSecrets(was, now)
 }

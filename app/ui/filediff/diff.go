@@ -12,6 +12,7 @@ import (
 	"golang.org/x/crypto/ssh"
 
 	"gyrum.ai/app/discover"
+	"gyrum.ai/app/protocol/message"
 	"gyrum.ai/engine"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/host"
@@ -21,12 +22,8 @@ import (
 	"gyrum.ai/internal/util/words"
 )
 
-const (
-	// MaxSize is the size in bytes up to which contents are compared line by line.
-	MaxSize = 1 << 20
-	// MaxLines is the number of lines that are shown of one difference.
-	MaxLines = 400
-)
+// MaxSize is the size in bytes up to which contents are compared line by line.
+const MaxSize = 1 << 20
 
 // allLines returns the lines that an item will change in a file, or a remark on why it cannot. It shows no secret, and a
 // private content only with private. With partly, it shows of a private content what the catalog has.
@@ -35,7 +32,7 @@ func allLines(ctx context.Context, e *engine.Engine, it drift.Item, private, par
 	switch {
 	case !ok:
 		return nil, ""
-	case err == nil && c.Private && !private && !partly:
+	case err == nil && c.Private && !c.TooLarge && !private && !partly:
 		return nil, "the file is " + whyPrivate(c) + ": use --show-private, or run as root at a terminal"
 	case whyNoLines(c, err) != "":
 		return nil, whyNoLines(c, err)
@@ -104,22 +101,23 @@ func whyNoLines(c host.Comparison, err error) string {
 	return ""
 }
 
-// shownLines returns the lines of a diff between two texts without what looks like a secret, and a remark if these are not all.
-func shownLines(before, after []byte) (lines []string, remark string) {
-	return limited(withoutSecrets(before, after))
-}
-
 func withoutSecrets(before, after []byte) []string {
 	lines := Between(before, after)
 	HideSecrets(lines)
 	return lines
 }
 
-func limited(lines []string) (first []string, remark string) {
-	if len(lines) > MaxLines {
-		return lines[:MaxLines], fmt.Sprintf("the first %d of %d lines:", MaxLines, len(lines))
+// Limited returns the first lines of a long diff, and a remark if changed ones follow. command
+// shows all of them.
+func Limited(lines []string, command string) (first []string, remark string) {
+	first = lines[:min(len(lines), message.MaxDiffLines)]
+	omitted := message.ChangedLines(strings.Join(lines[len(first):], "\n"))
+	if omitted == 0 {
+		return lines, ""
 	}
-	return lines, ""
+
+	all := message.ChangedLines(strings.Join(first, "\n")) + omitted
+	return slices.Clip(first), fmt.Sprintf("(this omits %d of %d changed lines; %s shows all)", omitted, all, command)
 }
 
 // IsText reports whether people can read a content as lines.

@@ -31,7 +31,7 @@ func ForUndo(ctx context.Context, e *engine.Engine, it drift.Item, run string) s
 	command := "sudo gyrum undo " + run
 	lines, reason := publicLines(ctx, e, it)
 	if reason != "" {
-		return notice(view.Diff{Unshown: message.Unshown{Reason: reason}}, command)
+		return `\ ` + view.Diff{Unshown: message.Unshown{Reason: reason}}.Advice(command)
 	}
 
 	diff, _ := Cut(lines, command)
@@ -83,15 +83,6 @@ func Cut(lines []string, command string) (string, message.Unshown) {
 	}
 
 	// The checksum keeps diffs apart that differ only in the omitted lines.
-	last := notice(view.Diff{Text: first, Unshown: unshown}, command)
-	return fmt.Sprintf("%s\n%s (checksum %.8x)", first, last, sha256.Sum256([]byte(rest))), unshown
-}
-
-// notice returns a line of a diff that says what is missing from it.
-func notice(d view.Diff, command string) string {
-	line := `\ ` + d.Notice()
-	if d.Flags() != "" {
-		line += fmt.Sprintf(" On the host, %s %s shows all of them.", command, d.Flags())
-	}
-	return line
+	notice := view.Diff{Text: first, Unshown: unshown}.Advice(command)
+	return fmt.Sprintf("%s\n\\ %s (checksum %.8x)", first, notice, sha256.Sum256([]byte(rest))), unshown
 }

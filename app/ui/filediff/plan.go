@@ -142,7 +142,7 @@ func (p *planned) brief(ctx context.Context, it drift.Item) (lines []string, rem
 	switch {
 	case !ok:
 		return nil, ""
-	case err == nil && isPrivate && !p.showsPartly(it):
+	case err == nil && isPrivate && !c.TooLarge && !p.showsPartly(it):
 		return nil, "(" + whyPrivate(c) + "; --diff --show-private shows the lines)"
 	case whyNoLines(c, err) != "":
 		return nil, "(" + whyNoLines(c, err) + ")"

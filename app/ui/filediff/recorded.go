@@ -26,8 +26,7 @@ func Recorded(stateDir, run string, reverse bool) (map[string]Shown, error) {
 		if reverse {
 			d.Before, d.After = d.After, d.Before
 		}
-		lines, remark := shownLines(d.Texts())
-		shown[d.Resource] = Shown{Lines: lines, Remark: remark}
+		shown[d.Resource] = Shown{Lines: withoutSecrets(d.Texts())}
 	}
 	return shown, err
 }

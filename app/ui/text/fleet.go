@@ -146,6 +146,11 @@ func (s Style) fleetHost(h *view.Host, width int, now time.Time, more ...string)
 
 // FleetPlan returns a line for each thing that differs, with the number of hosts, and its lines with diffs.
 func (s Style) FleetPlan(v *view.Fleet, diffs bool) string {
+	return s.fleetPlan(v, diffs, "sudo gyrum check")
+}
+
+// fleetPlan is FleetPlan for changes whose plan a command prints on a host.
+func (s Style) fleetPlan(v *view.Fleet, diffs bool, command string) string {
 	var b strings.Builder
 	items := make([]drift.Item, len(v.Changes))
 	for i, c := range v.Changes {
@@ -172,9 +177,15 @@ func (s Style) FleetPlan(v *view.Fleet, diffs bool) string {
 		}
 		s.item(&b, itemGlyph(items[i]), c.Resource, columns, "", append([]drift.Change{{What: where}}, changes...))
 		s.origin(&b, c.Origin, false)
-		if diffs && c.Diff != "" {
-			s.diff(&b, strings.Split(strings.TrimRight(c.Diff, "\n"), "\n"))
+		if !diffs {
+			continue
 		}
+
+		lines := c.Lines()
+		if lines.Text != "" {
+			s.diff(&b, strings.Split(strings.TrimRight(lines.Text, "\n"), "\n"))
+		}
+		s.wordsIfAny(&b, yellow, "", lines.Advice(command))
 	}
 	return b.String()
 }
@@ -303,6 +314,10 @@ func FleetMarkdown(v *view.Fleet, unknown []string) string {
 		}
 		fmt.Fprintf(&b, "| %s | %s | %s |\n", where, markdownCode(c.Resource.ID), markdownCode(cmp.Or(strings.Join(how, ", "), c.Reason.Text)))
 	}
+	if WritesFiles(v) {
+		b.WriteString("\nThis omits the changed lines of files. `gyrum diff-catalog` shows those between two catalogs, " +
+			"and `gyrum fleet plan` those of the published one.\n")
+	}
 	if len(unknown) > 0 {
 		fmt.Fprintf(&b, "\nNot known: %s, %s.\n", words.Count(len(unknown), "host"), strings.Join(unknown[:min(len(unknown), 10)], ", "))
 	}
@@ -310,6 +325,13 @@ func FleetMarkdown(v *view.Fleet, unknown []string) string {
 		fmt.Fprintf(&b, "- %s\n", markdownCode(line))
 	}
 	return b.String()
+}
+
+// WritesFiles reports whether a change of a view would write a file.
+func WritesFiles(v *view.Fleet) bool {
+	return slices.ContainsFunc(v.Changes, func(c view.Change) bool {
+		return c.Verb == drift.Write && drift.TraitsOf(c.Resource.Type).OwnsA(drift.File)
+	})
 }
 
 // markdownCode returns a text as code in a table of Markdown. It cannot end the cell or the code.

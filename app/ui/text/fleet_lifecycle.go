@@ -33,7 +33,7 @@ func UndoChanges(plans map[string]*view.UndoPlan) *view.Fleet {
 // UndoPlans returns what hosts would do to undo a rollout, and what they cannot do.
 func (s Style) UndoPlans(plans map[string]*view.UndoPlan) string {
 	var b strings.Builder
-	b.WriteString(s.FleetPlan(UndoChanges(plans), true))
+	b.WriteString(s.fleetPlan(UndoChanges(plans), true, "sudo gyrum undo RUN"))
 	section := func(title string, lines func(*view.UndoPlan) []string) {
 		hosts := hostLines{}
 		for _, host := range slices.Sorted(maps.Keys(plans)) {
