@@ -98,9 +98,7 @@ type Config struct {
 	Self func() (approval.Site, error)
 	// Digest returns the catalog digest of this host in a folder.
 	Digest func(folder string) (string, error)
-	// Diff returns the lines that an item would change in a file, if everybody on the host may read it.
-	Diff func(ctx context.Context, e *engine.Engine, it drift.Item) string
-	Log  func(text string)
+	Log    func(text string)
 }
 
 // Member connects a host with its hub.

@@ -87,7 +87,7 @@ func (s Style) restorations(b *strings.Builder, r *view.Rollout) {
 	if len(r.Restored) > 10 {
 		s.words(b, "", "", "undone on "+words.Count(done, "host"))
 	}
-	if r.Record.Ended() && r.Failure() != nil && r.Text.Undo == "" && r.Changed() > done {
+	if r.CanUndo && r.Failure() != nil {
 		s.words(b, "", "", "to restore the hosts: gyrum fleet undo "+r.ID)
 	}
 }
