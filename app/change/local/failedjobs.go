@@ -16,9 +16,3 @@ func (s State) FailedJobs(ctx context.Context) ([]doctor.Finding, error) {
 	timers = slices.DeleteFunc(timers, func(name string) bool { return name == schedule.Name+".timer" })
 	return doctor.FailedJobs(ctx, timers), err
 }
-
-// FailsOnProblems reports whether a finding of doctor makes gyrum status exit with 1.
-func (s State) FailsOnProblems() bool {
-	applied, _ := schedule.Host{StateDir: string(s)}.LastApplied() // without one, the default applies
-	return applied == nil || applied.FailOnProblems
-}

@@ -77,3 +77,27 @@ func TestStatusShowsAFailedPull(t *testing.T) {
 	m.Shell("systemctl start watch.service")
 	m.exits(0, m.Try("gyrum status"), "is in sync")
 }
+
+func TestStatusOverSSHShowsAFailedJob(t *testing.T) {
+	realhost.OneRelease(t)
+	t.Parallel()
+	network := realhost.NewNetwork(t)
+	controller := bootSSH(t, "controller", lockoutRecipe(), network)
+	m := bootSSH(t, "t", lockoutRecipe(), network)
+	m.Write("/etc/ssh/keys", controller.Shell("cat /etc/ssh/keys"))
+	controller.logInAs("nopw@" + m.Address())
+
+	m.unit("job.timer", "[Timer]\nOnCalendar=yearly\n")
+	m.unit("job.service", "[Service]\nType=oneshot\nExecStart=/bin/false\n")
+	controller.resources("- {type: systemd_unit, name: job.timer, state: started}")
+	controller.operator(0, "gyrum ssh apply --auto-confirm")
+	controller.operator(0, "gyrum ssh status", "in sync")
+
+	m.exits(1, m.Try("systemctl start job.service"))
+	controller.operator(1, "gyrum ssh status", "job.service has failed", "journalctl -u job.service (on t)")
+	controller.operator(1, "gyrum ssh status -o json", "failed_jobs")
+
+	controller.put("catalog.yaml", "check_schedule: weekly\nfail_on_problems: false\n")
+	controller.operator(0, "gyrum ssh apply --auto-confirm")
+	controller.operator(0, "gyrum ssh status", "job.service has failed")
+}
