@@ -44,16 +44,3 @@ func diffLines(diff string) []diffLine {
 	}
 	return out
 }
-
-func changed(diff string) int {
-	n := 0
-	if diff == "" {
-		return 0
-	}
-	for _, l := range diffLines(diff) {
-		if l.Class == "a" || l.Class == "d" {
-			n++
-		}
-	}
-	return n
-}

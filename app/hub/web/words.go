@@ -30,7 +30,7 @@ var functions = template.FuncMap{
 	"number":    func(n *int) int { return *n },
 	"rowid":     func(c *view.Change) string { return "change-" + c.Key },
 	"changeURL": func(c *view.Change) string { return "/infra/changes/" + c.Key },
-	"lines":     diffLines, "long": func(diff string) bool { return strings.Count(diff, "\n") > 500 }, "changed": changed,
+	"lines":     diffLines, "long": func(diff string) bool { return strings.Count(diff, "\n") > 500 },
 	"length": length, "until": time.Until, "capital": capital, "titled": titled,
 	"headline": headline, "details": details,
 	"byName": func(hosts []string) []string { return slices.SortedFunc(slices.Values(hosts), words.CompareNames) },
