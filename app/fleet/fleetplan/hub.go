@@ -30,8 +30,18 @@ func Selected(ctx context.Context, c Hub, words ...string) (*view.Fleet, error) 
 	if err := c.Get(ctx, "/infra/hosts.json?q="+url.QueryEscape(text), v); err != nil {
 		return nil, err
 	}
-	if chosen, err := filter.Parse(text); err == nil && chosen.Fixed() && len(v.Hosts)+len(v.Pools) == 0 && v.Total > 0 {
+
+	chosen, err := filter.Parse(text)
+	if err != nil { // the hub has understood it
+		return v, nil
+	}
+	if chosen.Fixed() && len(v.Hosts)+len(v.Pools) == 0 && v.Total > 0 {
 		return nil, exit.NoHost(text)
+	}
+	for _, term := range chosen.Terms() {
+		if term.MayAskState() && v.Search == nil && (term.Not || len(v.Hosts) == 0) {
+			return nil, fmt.Errorf("%s: this hub does not know the states of resources; upgrade gyrum-hub", term.Word)
+		}
 	}
 	return v, nil
 }

@@ -23,3 +23,10 @@ func TestANameWithATypingErrorIsNoHealthyFleet(t *testing.T) {
 		}
 	}
 }
+
+func TestAHubWithoutStatesSelectsNoHostByOne(t *testing.T) {
+	_, err := Selected(t.Context(), quietHub{}, "-package:nginx=absent")
+	if err == nil || !strings.Contains(err.Error(), "upgrade gyrum-hub") {
+		t.Errorf("got %v", err)
+	}
+}
