@@ -3,7 +3,6 @@ package main
 import (
 	"testing"
 
-	"gyrum.ai/app/fleet/fleetplan"
 	"gyrum.ai/app/protocol/approval"
 	"gyrum.ai/app/protocol/view"
 	"gyrum.ai/internal/drift"
@@ -34,7 +33,7 @@ func TestApproveRefusesOnlyTheChangeThatFailed(t *testing.T) {
 			{Digest: c.content, Resource: drift.ResourceRef{ID: "file:/etc/app.conf"}},
 			{Digest: "restart", Resource: drift.ResourceRef{ID: "systemd_unit:app.service"}, BecauseOf: []string{"file:/etc/app.conf"}},
 		}}
-		if got := fleetplan.FailedChange(v, c.earlier); (got != nil) != c.refused {
+		if got := view.FailedChange(v.Changes, c.earlier); (got != nil) != c.refused {
 			t.Errorf("%s: %+v", name, got)
 		}
 	}

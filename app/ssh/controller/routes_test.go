@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"gyrum.ai/app/change/changetest"
-	"gyrum.ai/app/fleet/fleetplan"
 	"gyrum.ai/app/protocol/approval"
 	"gyrum.ai/app/protocol/view"
 	"gyrum.ai/app/ssh/remote"
@@ -129,7 +128,7 @@ func TestNeitherRouteSpreadsAFailedChange(t *testing.T) {
 				}
 				f.declare(resources...)
 				ssh := strings.Contains(f.apply(on(c.filters)).started, "b")
-				hub := fleetplan.FailedChange(plan, []view.Rollout{failed}) == nil
+				hub := view.FailedChange(plan.Changes, []view.Rollout{failed}) == nil
 				if ssh != c.reachesBOverSSH || hub != c.reachesBThroughHub {
 					f.t.Errorf("it reaches b over SSH: %t, and through a hub: %t", ssh, hub)
 				}
