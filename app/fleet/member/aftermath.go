@@ -14,24 +14,26 @@ import (
 
 // This file finds out what a rollout has left on the host, so that the hub need not guess it.
 
-// noteAftermath completes the answer of an apply that has ended. u is an element of used. An apply
-// whose undo cannot be planned counts as a change that can be undone.
+// noteAftermath completes the answer of an apply that has just ended or failed. u is an element of
+// used.
 func (m *Member) noteAftermath(ctx context.Context, used []use, u *use) {
-	if u.NoUndo = u.Run == "" || u.Undoes != ""; u.NoUndo {
-		return
-	}
-	plan, _, err := m.planUndo(ctx, used, u.ID)
-	if err != nil {
-		return
-	}
-
-	u.NoUndo = len(plan.Changes) == 0
-	if !u.NoUndo || len(plan.Lost) > 0 || u.Result != string(approval.Failed) {
+	if isAsBefore := m.noteUndo(ctx, used, u); !isAsBefore || u.Result != string(approval.Failed) {
 		return
 	}
 	if log, err := journal.Read(m.System, m.StateDir, u.Run); err == nil && changedNothing(log) {
 		u.Changed, u.Restore = false, ""
 	}
+}
+
+// noteUndo notes whether an undo would restore anything now, and reports whether its plan shows no
+// trace of the apply. An undo that cannot be planned stays on offer, and then says why.
+func (m *Member) noteUndo(ctx context.Context, used []use, u *use) (isAsBefore bool) {
+	if u.NoUndo = u.Run == "" || u.Undoes != ""; u.NoUndo {
+		return false
+	}
+	plan, _, err := m.planUndo(ctx, used, u.ID)
+	u.NoUndo = err == nil && len(plan.Changes) == 0
+	return u.NoUndo && len(plan.Lost) == 0
 }
 
 // changedNothing reports whether the journal proves that a run has left the host as it was. An

@@ -101,8 +101,10 @@ func (m *Member) judge(ctx context.Context, used []use, catalog string, items []
 		case u.Verified.IsZero() && unknown == nil && recorded != nil && !recorded.Header.RecordedAt.Before(u.SoakEnds):
 			u.Verified = time.Now().UTC()
 		}
-		if u.Result != before || wasOngoing { // a person may be repairing the host
+		if u.Result != before {
 			m.noteAftermath(ctx, used, u)
+		} else if wasOngoing { // a person may be repairing the host
+			m.noteUndo(ctx, used, u)
 		}
 		if unknown == nil {
 			u.noteBroken(h, u.Result != before)
@@ -113,7 +115,7 @@ func (m *Member) judge(ctx context.Context, used []use, catalog string, items []
 		if u.Undoes != "" && u.Result != before {
 			noteUndone(used, u)
 			if undone := find(used, u.Undoes); undone != nil {
-				m.noteAftermath(ctx, used, undone)
+				m.noteUndo(ctx, used, undone)
 			}
 		}
 		if u.Restore == message.RestoreRunning {
