@@ -78,10 +78,11 @@ func TestAnApplyThatHasUndoneItselfIsRestored(t *testing.T) {
 		staysSick     bool
 		restore, note string
 	}{
-		"whole":       {policy: "unhealthy", restore: "done"},
-		"only once":   {policy: "failure", restore: "done"},
-		"revoked key": {policy: "outage", undo: journal.Origin{Revoked: []string{"ssh_key:a"}}, restore: "done", note: "except the revoked ssh_key:a"},
-		"still down":  {policy: "unhealthy", staysSick: true, restore: "failed", note: "app.service"},
+		"whole":     {policy: "unhealthy", restore: "done"},
+		"only once": {policy: "failure", restore: "done"},
+		"revoked key": {policy: "outage", undo: journal.Origin{Revoked: []string{"ssh_key:a"}},
+			restore: "done", note: "except the revoked ssh_key:a"},
+		"still down": {policy: "unhealthy", staysSick: true, restore: "failed", note: "app.service"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newGuardedFleet(t)

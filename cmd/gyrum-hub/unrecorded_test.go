@@ -27,7 +27,9 @@ func (h *testHost) connect() error {
 
 func (h *testHost) isRefused() {
 	h.f.t.Helper()
-	eventually(h.f.t, "the broker refuses "+h.name, func() error { return wantError(h.connect(), "Authorization Violation") })
+	eventually(h.f.t, "the broker refuses "+h.name, func() error {
+		return wantError(h.connect(), "Authorization Violation")
+	})
 }
 
 // publishWith runs gyrum fleet publish. Unless typed is empty, it has a terminal with that input.

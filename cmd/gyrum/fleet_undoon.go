@@ -14,7 +14,9 @@ import (
 
 // defaultUndoOn returns the undo_on of the hosts' published catalog. If the hub does not know it,
 // that of the checkout counts. Without either, it returns "".
-func (p *program) defaultUndoOn(ctx context.Context, c *operator.Client, v *view.Fleet, hosts []string) (string, error) {
+func (p *program) defaultUndoOn(
+	ctx context.Context, c *operator.Client, v *view.Fleet, hosts []string,
+) (string, error) {
 	status, err := c.PolicyStatus(ctx)
 	if err != nil {
 		return "", err

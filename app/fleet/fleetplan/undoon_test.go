@@ -13,7 +13,9 @@ import (
 
 func TestTheUndoPolicyIsThatOfTheHostsReleases(t *testing.T) {
 	at := func(second int64) time.Time { return time.Unix(second, 0) }
-	settings := release.UndoSettings{{At: at(1), UndoOn: "outage"}, {At: at(2), UndoOn: "never"}, {At: at(3), UndoOn: "outage"}}
+	settings := release.UndoSettings{
+		{At: at(1), UndoOn: "outage"}, {At: at(2), UndoOn: "never"}, {At: at(3), UndoOn: "outage"},
+	}
 	v := &view.Fleet{Hosts: []view.Host{
 		{Name: "canary", ReleasedAt: at(3)}, {Name: "prod", ReleasedAt: at(1)},
 		{Name: "staging", ReleasedAt: at(2)}, {Name: "unknown", ReleasedAt: at(4)},

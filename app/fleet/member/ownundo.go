@@ -42,7 +42,8 @@ func (m *Member) isApplyProcessRunning() bool {
 // failIfUndone reports whether the apply with this log has begun to undo itself. It is then a
 // failure, however well the host is now, and finishRestore judges the undo.
 func (m *Member) failIfUndone(u *use, log *journal.Log, runs []journal.Summary) bool {
-	at := slices.IndexFunc(runs, func(r journal.Summary) bool { return r.Confirmed.Approval == u.ID && r.RunID > u.Run })
+	follows := func(r journal.Summary) bool { return r.Confirmed.Approval == u.ID && r.RunID > u.Run }
+	at := slices.IndexFunc(runs, follows)
 	if at < 0 {
 		return false
 	}

@@ -27,7 +27,8 @@ while (my $client = $server->accept) {
 }
 `
 
-const askWordServer = `perl -MIO::Socket::INET -e '$c = IO::Socket::INET->new("127.0.0.1:8080") or print "down" and exit;
+const askWordServer = `perl -MIO::Socket::INET -e '$c = IO::Socket::INET->new("127.0.0.1:8080")
+	or print "down" and exit;
 	print $c "GET / HTTP/1.0\r\n\r\n"; print((<$c>)[-1])'`
 
 const wordRole = `role: app
