@@ -30,7 +30,7 @@ func TestOnlyATerminalGetsTheOldLinesOfAPrivateFile(t *testing.T) {
 			}
 		}
 
-		forHub, _ := filediff.Lines(b.t.Context(), e, items[0], false)
+		forHub, _ := filediff.ForReport(b.t.Context(), e, items[0])
 		if len(forHub) > 0 {
 			b.t.Errorf("a hub gets %q", forHub)
 		}

@@ -80,7 +80,8 @@ func (d Diff) Notice() string {
 	case d.Unshown.Reason == "":
 		return ""
 	case d.Unshown.Lines > 0:
-		return fmt.Sprintf("This omits %d of %s, because %s.", d.Unshown.Lines, words.Count(d.Changed(), "changed line"), why)
+		all := words.Count(d.Changed(), "changed line")
+		return fmt.Sprintf("This omits %d of %s, because %s.", d.Unshown.Lines, all, why)
 	case d.Text != "":
 		return "More lines may change than are shown, because " + why + "."
 	}

@@ -25,8 +25,9 @@ import (
 // MaxSize is the size in bytes up to which contents are compared line by line.
 const MaxSize = 1 << 20
 
-// allLines returns the lines that an item will change in a file, or a remark on why it cannot. It shows no secret, and a
-// private content only with private. With partly, it shows of a private content what the catalog has.
+// allLines returns the lines that an item will change in a file, or a remark on why it cannot. It
+// shows no secret, and a private content only with private. With partly, it shows of a private
+// content what the catalog has.
 func allLines(ctx context.Context, e *engine.Engine, it drift.Item, private, partly bool) (lines []string, remark string) {
 	c, ok, err := e.Compare(ctx, it.Resource.ID, MaxSize)
 	switch {

@@ -22,7 +22,8 @@ func TestAReportSaysWhatItsDiffLacks(t *testing.T) {
 	}{
 		"short": {"old\n", 0o644, message.Unshown{}, "+new"},
 		"long": {strings.Repeat("old\n", 500), 0o644, message.Unshown{Reason: message.DiffTooLong, Lines: 102},
-			"omits 102 of 501 changed lines, because the diff is too long. On the host, sudo gyrum undo RUN --diff shows"},
+			"omits 102 of 501 changed lines, because the diff is too long. " +
+				"On the host, sudo gyrum undo RUN --diff shows"},
 		"private": {hidden, 0o600, message.Unshown{Reason: message.FilePrivate}, "undo RUN --diff --show-private"},
 		"binary":  {hidden + "\x00", 0o644, message.Unshown{Reason: message.FileNotText}, "not text"},
 		"large": {hidden + strings.Repeat("\n", filediff.MaxSize), 0o644,

@@ -36,8 +36,8 @@ type planned struct {
 	created []string
 }
 
-// OfPlan returns a function that has the lines that an item of a plan changes, or a remark on why it has none.
-// restores is set for the plan of an undo or a cleanup.
+// OfPlan returns a function that has the lines that an item of a plan changes, or a remark on why
+// it has none. restores is set for the plan of an undo or a cleanup.
 func OfPlan(ctx context.Context, e *engine.Engine, items []drift.Item, d Detail, restores bool) func(drift.Item) ([]string, string) {
 	p := &planned{Detail: d, engine: e, restores: restores}
 	for _, it := range items {

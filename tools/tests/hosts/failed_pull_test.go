@@ -25,7 +25,8 @@ func TestStatusShowsAFailedPull(t *testing.T) {
 	recipe := realhost.WithArchive()
 	recipe.Installed = []string{"git"}
 	m := bareWith(t, &recipe, ownCache(t), realhost.Bind{Outside: filepath.Join(repository(), "packaging"), Inside: "/p"})
-	m.put("host-roles/t.yaml", "role: t\nversion: 1\nresources:\n"+strings.TrimSuffix(pullUnit.FindString(string(guide)), "END\n")+`
+	pull := strings.TrimSuffix(pullUnit.FindString(string(guide)), "END\n")
+	m.put("host-roles/t.yaml", "role: t\nversion: 1\nresources:\n"+pull+`
   - {type: systemd_unit, name: watch.timer, state: started}
   - {type: systemd_unit, name: retired.timer, state: stopped}
 `)
@@ -45,7 +46,8 @@ func TestStatusShowsAFailedPull(t *testing.T) {
 	const failed = "follow-catalog.service has failed (exit-code)"
 	showsFailure := func() {
 		t.Helper()
-		m.exits(1, m.Try("gyrum status"), "has no drift, but has 1 problem", failed, "journalctl -u follow-catalog.service")
+		m.exits(1, m.Try("gyrum status"), "has no drift, but has 1 problem", failed,
+			"journalctl -u follow-catalog.service")
 	}
 	m.Shell("mv /srv/origin /srv/away; systemctl start follow-catalog.service || true")
 	m.prints("systemctl show -P ActiveState follow-catalog.service", "failed")
