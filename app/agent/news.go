@@ -74,7 +74,7 @@ func newNews() *news {
 }
 
 // isDue reports whether something has to be passed on now. edited has the resources that differ and
-// whose files were written to. Their lines may have changed although their findings have not.
+// whose files were written to. No change digest covers a private content or a blocked item.
 // A resource that has changed too often is added to due once it is its turn.
 func (n *news) isDue(findings map[string]finding, edited map[string]bool, due *Due) bool {
 	now, isDue := time.Now(), false

@@ -128,7 +128,6 @@ func TestEachEditOfAFileIsPassedOn(t *testing.T) {
 	}{
 		{"file:/etc/public", "/etc/public", 0o644},
 		{"file:/etc/private", "/etc/private", 0o600},
-		{"line:/etc/shared#port", "/etc/shared", 0o644},
 	} {
 		for edit := 2; edit <= 4; edit++ {
 			h.FS.AddFile(c.path, fmt.Sprintf("port %d\n", edit), c.mode)

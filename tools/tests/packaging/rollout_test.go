@@ -126,11 +126,14 @@ func (l *rolloutLab) failingCanaries() {
 	}
 }
 
-// overview returns the hub's first page, which gyrum-link fetches with the operator's session.
-func (l *rolloutLab) overview() string {
+// overview returns the hub's first page.
+func (l *rolloutLab) overview() string { return l.page("/infra") }
+
+// page returns a page of the hub, which gyrum-link fetches with the operator's session.
+func (l *rolloutLab) page(path string) string {
 	return l.hub.Shell(`IFS='#' read -r url pin </srv/hub; token=$(find /var/cache/gyrum ~/.cache -name 'session-*' -exec cat {} + 2>/dev/null || true)
 		: >/srv/answer
-		{ printf '{"id":1,"timeout":60000000000,"http":{"address":"%s","pin":"%s","method":"GET","path":"/infra","limit":999999,"header":{"Authorization":"Bearer %s"}}}' "$url" "$pin" "$token"
+		{ printf '{"id":1,"timeout":60000000000,"http":{"address":"%s","pin":"%s","method":"GET","path":"` + path + `","limit":999999,"header":{"Authorization":"Bearer %s"}}}' "$url" "$pin" "$token"
 		  until test -s /srv/answer; do sleep 0.1; done; } | /usr/lib/gyrum/gyrum-link >>/srv/answer
 		sed 's/.*"body":"//; s/".*//' /srv/answer | base64 -d`)
 }
