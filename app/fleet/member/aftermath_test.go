@@ -14,7 +14,7 @@ func TestOnlyAProofMakesAFailureNoChange(t *testing.T) {
 	failed := func(output string) *journal.Log {
 		return &journal.Log{
 			Items:   []drift.Item{{Result: &drift.Result{Status: drift.Failed, Output: []byte(output)}}},
-			Records: []journal.Record{{Effect: &journal.Effect{Phase: "before"}}, {Effect: &journal.Effect{Phase: "after"}}},
+			Records: []journal.Record{{Effect: &journal.Effect{Phase: "after"}}},
 			End:     &journal.End{},
 		}
 	}

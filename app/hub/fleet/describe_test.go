@@ -12,7 +12,8 @@ import (
 
 func TestAStopThatAnEarlierHubHasStoredIsNoFailure(t *testing.T) {
 	now := time.Now()
-	text := approval.Text{ID: "01MA1EBZ7M3K5V9Q2W8XN4RTYD", Changes: []string{"x"}, Soak: "0s", NotAfter: now.Add(time.Hour)}
+	text := approval.Text{ID: "01MA1EBZ7M3K5V9Q2W8XN4RTYD", Changes: []string{"x"}, Soak: "0s"}
+	text.NotAfter = now.Add(time.Hour)
 	signed, err := text.Sign(now, func([]byte) ([]byte, error) { return nil, nil })
 	if err != nil {
 		t.Fatal(err)

@@ -52,8 +52,8 @@ func TestThePagesAfterAFailedPackage(t *testing.T) {
 	overview("0 of 1 host changed, 1 failed", "gyrum fleet undo")
 
 	// The pages also offer these commands for the host itself.
-	for _, command := range []string{"gyrum check --diff", "gyrum history", "gyrum doctor"} {
-		if r := h.Try(command); r.Code > 2 || r.Stdout == "" {
+	for _, command := range []string{"check --diff --show-private", "history", "show last", "doctor"} {
+		if r := h.Try("gyrum " + command); r.Code > 2 || r.Stdout == "" {
 			t.Errorf("%s: %s", command, r)
 		}
 	}
