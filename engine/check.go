@@ -53,7 +53,7 @@ func (e *Engine) Check(ctx context.Context, o CheckOptions) (*drift.Report, erro
 	if err != nil {
 		return nil, err
 	}
-	e.keepObservations(p)
+	e.Observed.Keep(e.store, p.Checked, p.Observations)
 	return p.Report, nil
 }
 

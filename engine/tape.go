@@ -32,7 +32,7 @@ func (e *Engine) Record(ctx context.Context, o CheckOptions) (*drift.Report, *ta
 	if err != nil {
 		return nil, nil, err
 	}
-	e.keepObservations(p)
+	e.Observed.Keep(e.store, p.Checked, p.Observations)
 	h := tape.Header{
 		Host: p.Report.Host, RecordedAt: p.Report.StartedAt.Truncate(time.Second), Catalog: p.Report.Catalog,
 		Only: o.Selection.Only, Skip: o.Selection.Skip, Applies: p.Prior.Number, Interrupted: p.Prior.Interrupted,

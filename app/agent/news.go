@@ -53,7 +53,7 @@ func (m *thisMachine) findings(ids []string) map[string]finding {
 
 	findings := make(map[string]finding, len(ids))
 	for _, id := range ids {
-		findings[id] = finding{state: m.StateOf(id), digest: digests[id], changes: changes[id]}
+		findings[id] = finding{state: m.Observed.StateOf(id), digest: digests[id], changes: changes[id]}
 	}
 	return findings
 }

@@ -114,7 +114,7 @@ func (h *watchedHost) check(ids map[string]bool) bool {
 func (h *watchedHost) wantStates(states map[string]drift.State) {
 	h.t.Helper()
 	for id, want := range states {
-		if got := h.machine.StateOf(id); got != want {
+		if got := h.machine.Observed.StateOf(id); got != want {
 			h.t.Errorf("%s is %v, want %v", id, got, want)
 		}
 	}

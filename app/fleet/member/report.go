@@ -172,7 +172,7 @@ func (m *Member) compose(ctx context.Context, e *engine.Engine, items []drift.It
 	r.Approvals, r.ApplyError, r.Ciphertexts = answers, next.ApplyError, map[string]string{}
 	r.Updates, r.Dropped = updates, dropped
 	for _, res := range e.Target().Resources {
-		r.Declare(res.Role, res.ID, e.StateOf(res.ID))
+		r.Declare(res.Role, res.ID, e.Observed.StateOf(res.ID))
 		maps.Copy(r.Ciphertexts, res.Ciphertexts)
 	}
 	if next.Digest, err = content(r); err != nil {
