@@ -76,7 +76,8 @@ func TestThePagesInABrowserFitLongTexts(t *testing.T) {
 	r := s.report(0)
 	r.Host, r.Gyrum, r.Machine.OS, r.Machine.Kernel = host, "1.4.0-"+long, long, long
 	r.Health.Findings = []string{long + ".service has failed"}
-	r.Resources[role] = []string{"file:/etc/" + long + long}
+	r.Declare(role, "file:/etc/"+long+long, drift.State{Word: "present"})
+	r.Declare(role, "package:"+long, drift.State{Word: "installed", Version: long})
 	it := item(role, "package", long, drift.Upgrade, drift.Reason{Code: "wrong-version", Text: address},
 		drift.Change{From: long, To: long + "1"})
 	r.Items, r.Changes[it.Resource.ID] = append(r.Items, it), "sha256:"+strings.Repeat("b", 64)
@@ -84,13 +85,13 @@ func TestThePagesInABrowserFitLongTexts(t *testing.T) {
 	publish(t, f.broker.Conn, r)
 	v := f.await("the long names are there", func(v *view.Fleet) bool { return len(v.Changes) == 3 })
 
-	id := f.approve(v, "host:"+host+",web-1", [][]string{{host}, {"web-1"}}, func(x *approval.Text) { x.Why = address })
+	id := f.approve(v, "role:"+role, [][]string{{host}, {"web-1"}}, func(x *approval.Text) { x.Why = address })
 	noError(t, f.hub.store.Sync(b))
 	visit := func(paths ...string) {
 		for _, path := range paths {
 			b.open(path)
 			b.eval[chromedp.Void](`document.querySelectorAll("details").forEach((d) => { d.open = true; })`)
-			b.fits(path, 320, 380, 800, 1280)
+			b.fits(path, 320, 380, 940, 1280)
 		}
 	}
 	visit("/infra/rollouts", "/infra/rollouts/"+id)
@@ -100,9 +101,11 @@ func TestThePagesInABrowserFitLongTexts(t *testing.T) {
 		Started: s.now}}
 	publish(t, f.broker.Conn, r)
 	f.rollout(id, "it has failed", func(r view.Rollout) bool { return r.Record.Ended() })
+	b.open("/infra/rollouts/" + id)
+	wantText(t, b.text("#results"), host, address)
 	visit("/infra", "/infra/hosts", "/infra/hosts/"+host, "/infra/hosts?q=nothing:"+long, "/infra/hosts/no"+long,
 		"/infra/rollouts", "/infra/rollouts/"+id, "/infra/events", "/infra/health", "/infra/nothing",
-		f.signInLink(view.Viewer, "/infra"))
+		"/infra/hosts?q=package:*", f.signInLink(view.Viewer, "/infra"))
 	for _, c := range v.Changes {
 		visit("/infra/changes/" + c.Key)
 	}

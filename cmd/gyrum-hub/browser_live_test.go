@@ -95,6 +95,7 @@ func TestThePagesInABrowserFollowTheHub(t *testing.T) {
 		{"rows that leave and return", reader.countsRows},
 		{"the button Show", reader.showsRows},
 		{"attributes", reader.dropsAttributes},
+		{"random pages", reader.morphsAnything},
 		{"a subject that goes and returns", reader.outlivesItsSubject},
 		{"heartbeats", reader.renewsTimes},
 		{"a pause", reader.pauses},
@@ -254,10 +255,49 @@ func (r reader) showsRows() {
 func (r reader) dropsAttributes() {
 	const count = `document.querySelector('#counts a[href$="state:drift"] b')`
 	r.open("/infra")
-	r.want(count+".className", "drift")
+	r.want("(window.count = "+count+").className", "drift")
 	r.report(syncedLike, "web-1", "web-2", "web-3")
 	r.await(count + `.textContent === "0"`)
-	r.want(count+`.hasAttribute("class")`, "false")
+	r.want(`[count.isConnected, count.hasAttribute("class")]`, "true,false")
+}
+
+// randomMorphs is a script that morphs random trees, in which ids also change their parents. It
+// returns the first case in which the result is wrong, or the focus is on another link.
+const randomMorphs = `import("/assets/morph.js").then(({ morph }) => {
+	let seed = 1;
+	const pick = (all) => all[(seed = seed * 48271 % 2147483647) % all.length];
+	const fill = (parent, ids, depth) => {
+		for (let n = pick([0, 1, 2, 3, 4]); n > 0; n--) {
+			const e = document.createElement(pick(depth ? ["div", "section", "a"] : ["a"])), id = pick([..."uvwxyz"]);
+			if (ids.delete(id)) e.id = id;
+			if (pick([true, false])) e.className = pick(["good", "error"]);
+			if (e.tagName === "A") [e.href, e.textContent] = [pick(["/1", "/2", "/3"]), pick(["one", "two"])];
+			else fill(e, ids, depth - 1);
+			parent.append(pick(["", ", ", "1 host", "21 hosts"]), e);
+		}
+		return parent;
+	};
+
+	const root = document.body.appendChild(document.createElement("div"));
+	for (let i = 0; i < 200; i++) {
+		const next = fill(document.createElement("div"), new Set("uvwx"), 3), before = root.innerHTML;
+		const link = pick([...root.querySelectorAll("a")]), href = link?.href;
+		const stays = link?.id && next.querySelector("a#" + link.id);
+		link?.focus();
+		morph(root, next, false);
+
+		const focus = document.activeElement.closest("a");
+		const wrong = stays ? focus !== link : focus && focus.href !== href;
+		if (wrong || !root.isEqualNode(next)) return [before, next.innerHTML, root.innerHTML].join("\n");
+	}
+	return "";
+})`
+
+func (r reader) morphsAnything() {
+	r.open("/infra/health")
+	if wrong := r.eval[string](randomMorphs); wrong != "" {
+		r.t.Errorf("the old tree, the new one and the result:\n%s", wrong)
+	}
 }
 
 func (r reader) outlivesItsSubject() {
