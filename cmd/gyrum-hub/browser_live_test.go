@@ -25,8 +25,9 @@ type reader struct {
 	reports *int64
 }
 
-// In the simulated fleet, the host at driftsLike differs in sshd_config, and the one at syncedLike in nothing.
-const driftsLike, syncedLike = 0, 1
+// In the simulated fleet, the host at driftsLike differs in sshd_config, the one at lacksLike lacks
+// a package, and the one at syncedLike is in sync.
+const driftsLike, lacksLike, syncedLike = 0, 41, 1
 
 // report lets hosts report what another one has, and waits until the hub knows that.
 func (r reader) report(like int, hosts ...string) {
@@ -75,10 +76,13 @@ const (
 	ageingTimes = `/just now| ago/.test(document.querySelector("main").innerText)`
 )
 
-func (r reader) sshdChange() string {
-	v := r.f.await("sshd_config differs", func(v *view.Fleet) bool { return len(v.Changes) > 0 })
-	at := slices.IndexFunc(v.Changes, func(c view.Change) bool { return c.Resource.ID == "file:/etc/ssh/sshd_config" })
-	return "/infra/changes/" + v.Changes[at].Key
+const sshdConfig = "file:/etc/ssh/sshd_config"
+
+// openChange opens the page of a resource's pending change.
+func (r reader) openChange(resource string) {
+	changes := r.f.fleet.View(filter.Filter{}, time.Now()).Changes
+	at := slices.IndexFunc(changes, func(c view.Change) bool { return c.Resource.ID == resource })
+	r.open("/infra/changes/" + changes[at].Key)
 }
 
 func TestThePagesInABrowserFollowTheHub(t *testing.T) {
@@ -141,7 +145,7 @@ func (r reader) keepsAForm() {
 
 func (r reader) keepsSections() {
 	defer r.resize(320)()
-	r.open(r.sshdChange())
+	r.openChange(sshdConfig)
 	const sections = `[...document.querySelectorAll("details")].map((d) => d.open)`
 	r.want(sections, "true,true,false")
 	r.script(`const [diff, hosts, declared] = document.querySelectorAll("details");
@@ -164,7 +168,16 @@ func (r reader) keepsSections() {
 	r.want(`getSelection().toString().trim()`, "+PermitRootLogin no")
 	r.f.must(http.MethodPost, "/infra/rollouts/"+id+"/stop", nil, nil)
 
+	// The page of an applied change gives way to that of its rollout, but not while somebody types.
+	r.do(typeInto("#find", "role:"))
+	r.report(syncedLike, "web-1", "web-2", "web-3", "db-4")
+	r.says("#trouble", "This page has moved.")
+	r.want(`document.activeElement.value`, "role:")
+	r.do(click("#trouble button"))
+	r.says("caption", "Waves")
+
 	// A selection keeps no text from changing.
+	r.report(driftsLike, "web-1", "web-2", "web-3", "db-4")
 	r.open("/infra/hosts?q=state:drift")
 	r.script(`const text = document.querySelector("h1").firstChild; getSelection().setBaseAndExtent(text, 2, text, 7)`)
 	r.report(syncedLike, "db-4")
@@ -173,7 +186,7 @@ func (r reader) keepsSections() {
 }
 
 func (r reader) keepsTheFocus() {
-	r.open(r.sshdChange())
+	r.openChange(sshdConfig)
 	r.do(chromedp.Focus(chromedp.CSS(`details a[href$="/web-2"]`)))
 	r.report(syncedLike, "web-1")
 	r.says("main", "2 hosts")
@@ -301,14 +314,13 @@ func (r reader) morphsAnything() {
 }
 
 func (r reader) outlivesItsSubject() {
-	r.report(syncedLike, "web-1", "web-2", "web-3")
-	r.report(driftsLike, "web-1")
-	r.open(r.sshdChange())
+	r.report(lacksLike, "db-4")
+	r.openChange("package:gyrum-prober")
 	r.do(typeInto("#find", "role:"))
-	r.report(syncedLike, "web-1")
-	r.await(`document.querySelector(".diff") === null`)
-	r.report(driftsLike, "web-1")
-	r.shows(".diff")
+	r.report(syncedLike, "db-4")
+	r.says("main", "Go to the overview")
+	r.report(lacksLike, "db-4")
+	r.says("h1", "gyrum-prober")
 	r.want(`document.activeElement.value`, "role:")
 }
 

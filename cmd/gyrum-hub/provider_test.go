@@ -41,16 +41,16 @@ type realProvider struct {
 	logged sync.Map
 }
 
-func (p *realProvider) CreateAuthRequest(ctx context.Context, r *oidc.AuthRequest, user string) (op.AuthRequest, error) {
+func (p *realProvider) CreateAuthRequest(ctx context.Context, r *oidc.AuthRequest, id string) (op.AuthRequest, error) {
 	if p.denies.Load() {
 		return nil, oidc.ErrAccessDenied().WithDescription("not assigned to this application")
 	}
-	return p.Storage.CreateAuthRequest(ctx, r, user)
+	return p.Storage.CreateAuthRequest(ctx, r, id)
 }
 
-func (p *realProvider) SetUserinfoFromToken(ctx context.Context, info *oidc.UserInfo, token, subject, origin string) error {
-	info.AppendClaims("groups", map[string][]string{"id1": {"staff", "sre"}, "id2": {"sales"}}[subject])
-	return p.Storage.SetUserinfoFromToken(ctx, info, token, subject, origin)
+func (p *realProvider) SetUserinfoFromToken(ctx context.Context, info *oidc.UserInfo, token, id, origin string) error {
+	info.AppendClaims("groups", map[string][]string{"id1": {"staff", "sre"}, "id2": {"sales"}}[id])
+	return p.Storage.SetUserinfoFromToken(ctx, info, token, id, origin)
 }
 
 // useRealProvider starts a provider, and gives the hub this client secret for it. The right one is "secret".
@@ -110,7 +110,8 @@ func (c *client) signInAt(user, to string, returning func()) (*http.Response, st
 func TestAProviderRefusesOrFails(t *testing.T) {
 	t.Parallel()
 	f := newTestFleet(t, small)
-	const down, nonsense = "Example ID cannot be reached. Try again later", "Example ID gave an answer that the hub cannot use."
+	const down = "Example ID cannot be reached. Try again later"
+	const nonsense = "Example ID gave an answer that the hub cannot use."
 	stop := func(p *realProvider) { p.server.Close() }
 	breaks := func(path string) func(*realProvider) { return func(p *realProvider) { p.brokenPath.Store(path) } }
 	nothing := func(*realProvider) {}

@@ -18,8 +18,8 @@ func (s *Server) revision() string {
 // isLive reports whether a request is from an open page that brings itself up to date.
 func isLive(r *http.Request) bool { return r.Header.Get("Gyrum-Live") != "" }
 
-// live tells a page when something has changed. A page that was not shown for a while gets the newest state at once, and fetches itself again if
-// that is not what it has.
+// live tells a page when the revision has changed. A page that was not shown for a while gets the
+// newest one at once, and fetches itself again if that is not what it has.
 func (s *Server) live(w http.ResponseWriter, r *http.Request) {
 	if who := s.session(r); !who.May(view.Viewer) {
 		s.answer(w, nil, s.forbid(who, view.Viewer))
