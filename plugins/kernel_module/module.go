@@ -41,6 +41,9 @@ func Observe(h read.Host, declared guest.Value) guest.Observation {
 	if options := m.savedOptions(); len(options) > 0 {
 		observed = observed.With("options", guest.Strings(options))
 	}
+	if m.isBuiltIn() {
+		facts = facts.With("built_in", guest.Bool(true))
+	}
 	return guest.Observation{Observed: observed, Facts: facts}
 }
 

@@ -70,6 +70,7 @@ plugin: {
 	restores: ["blocked", "loaded", "options", "state"]
 	makes: [{kind: "file", field: "config_file"}, {kind: "file", field: "load_file"}, {kind: "kernel", field: "name"}]
 	states: [
+		{word: "built-in", when: facts: built_in: true},
 		{word: "loaded", when: observed: loaded: true},
 		{word: "blocked", when: observed: blocked: true},
 		{word: "unloaded", when: observed: program: null},

@@ -54,6 +54,8 @@ var statesOfCases = map[string]string{
 	"swap: an inactive device":                        "inactive",
 	"kernel_module: a blocked module is wanted again": "blocked",
 
+	"kernel_module: a built-in module is always loaded": "built-in",
+
 	"user: not found by an sssd that may be offline, declared absent: a warning":  "",
 	"group: not found by an sssd that may be offline, declared absent: a warning": "",
 }
