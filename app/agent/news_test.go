@@ -75,7 +75,8 @@ func newWatchedHost(t *testing.T) *watchedHost {
 		t.Fatal(err)
 	}
 
-	config := engine.Config{Catalog: catalog, Host: "web", StateDir: t.TempDir(), Plugins: plugins.Modules(), Machine: h}
+	config := engine.Config{Catalog: catalog, Host: "web", StateDir: t.TempDir(),
+		Plugins: plugins.Modules(), Machine: h}
 	if cache, err := os.UserCacheDir(); err == nil {
 		config.CacheDir = filepath.Join(cache, "gyrum-package-tests")
 	}

@@ -23,7 +23,6 @@ import (
 	"gyrum.ai/app/protocol/view"
 	"gyrum.ai/app/rollout/filter"
 	"gyrum.ai/engine"
-	"gyrum.ai/internal/util/built"
 	"gyrum.ai/internal/util/poll"
 )
 
@@ -152,12 +151,8 @@ func (b *browser) tab(selector string) {
 // run runs a command line as alice, with a copy of the programs.
 func (f *testFleet) run(line string) (string, error) {
 	f.t.Helper()
-	if f.programs == "" {
-		f.programs = built.Programs(f.t, "gyrum", "gyrum-link")
-	}
-
 	dir := f.t.TempDir()
-	if err := os.CopyFS(dir, os.DirFS(f.programs)); err != nil {
+	if err := os.CopyFS(dir, os.DirFS(programs(f.t))); err != nil {
 		f.t.Fatal(err)
 	}
 	key := filepath.Join(dir, "key")

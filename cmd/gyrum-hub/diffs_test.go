@@ -15,7 +15,8 @@ import (
 func TestEveryPageHasTheTrueSizeOfALongDiff(t *testing.T) {
 	t.Parallel()
 	files := maps.Clone(small)
-	files["host-roles/web.yaml"] = "role: web\nversion: 1\nresources:\n  - {type: file, path: /etc/long, source: long}\n"
+	files["host-roles/web.yaml"] = "role: web\nversion: 1\nresources:\n" +
+		"  - {type: file, path: /etc/long, source: long}\n"
 	files["host-roles/web/files/long"] = strings.Repeat("line\n", 40_000)
 	f, v := joined(t, files)
 	c := f.client(t)

@@ -103,7 +103,8 @@ func TestAHostShowsTheStatesOfItsResources(t *testing.T) {
 	f, c := fleetWithHeartbeat(t, time.Hour)
 	s := mixedStates(f)
 
-	c.says("/infra/hosts/web-1", "package:gyrum-prober installed 1.2-1", "as reported at "+s.now.Format("2 Jan 2006, 15:04"),
+	c.says("/infra/hosts/web-1", "package:gyrum-prober installed 1.2-1",
+		"as reported at "+s.now.Format("2 Jan 2006, 15:04"),
 		"gyrum-prober.service stopped · ignored", "sshd_config present · differs", "1 of 3 resources in sync")
 	c.says("/infra/hosts/web-2", "package:gyrum-prober absent", "!installed")
 	c.says("/infra/hosts/web-3", "package:gyrum-prober state unknown", "too old to report them")
@@ -139,7 +140,8 @@ func TestTheSearchAsksForStates(t *testing.T) {
 		{"package:gyrum-prober=installed", "web-1", []string{undecided, "Try package:gyrum-prober=unknown"}},
 		{"package:gyrum-prober=1.2*", "web-1", nil},
 		{"package:gyrum-prober=absent", "web-2", []string{undecided}},
-		{"-package:gyrum-prober=installed", "web-2", []string{undecided, "1 host on which package:gyrum-prober is not"}},
+		{"-package:gyrum-prober=installed", "web-2",
+			[]string{undecided, "1 host on which package:gyrum-prober is not"}},
 		{"package:gyrum-prober=unknown", "edge-5 db-4 web-3", []string{"too large", "!leaves out"}},
 		{"package:gyrum-prober=installed host:web-2", "", []string{"It is absent.", "!leaves out"}},
 		{"package:gyrum-prober worker", "", []string{"Only other hosts declare", onlyDeclared}},
@@ -171,7 +173,8 @@ func TestTheSearchAsksForStates(t *testing.T) {
 	}
 	out, _ := f.run("gyrum fleet status package:gyrum-prober; gyrum fleet status roles:web; " +
 		"gyrum fleet approve --why x package:a=absent")
-	wantText(t, out, "web-1    package:gyrum-prober: installed 1.2-1 (reported ", "web-2    package:gyrum-prober: absent",
+	wantText(t, out, "web-1    package:gyrum-prober: installed 1.2-1 (reported ",
+		"web-2    package:gyrum-prober: absent",
 		"installed 1.2-1 (last known, reported ", "Try: role:web", "a host can verify only")
 }
 
@@ -198,7 +201,8 @@ func TestASilenceStaysInTheTimeline(t *testing.T) {
 	for _, when := range []string{"after the return", "after a restart"} {
 		periods := f.hostPage("web-1").Timeline
 		slices.Reverse(periods) // the host may be silent again
-		if len(periods) < 3 || periods[1].State != filter.Silent || periods[1].Length() < 3*time.Second || periods[2].State != filter.Drift {
+		if len(periods) < 3 || periods[1].State != filter.Silent ||
+			periods[1].Length() < 3*time.Second || periods[2].State != filter.Drift {
 			t.Errorf("%s: %+v", when, periods)
 		}
 		f.heartbeat = time.Second
@@ -224,7 +228,8 @@ func TestAHostSaysWhatIsCut(t *testing.T) {
 		})
 	}
 	c.says("/infra/hosts/web-2", "Earlier periods", "the newest 10", "Only the first 500 packages", "no more findings")
-	if cut := f.hostPage("web-2").Cut; cut != (view.Cut{Timeline: true, Applies: true, Findings: true, Packages: true}) {
+	allCut := view.Cut{Timeline: true, Applies: true, Findings: true, Packages: true}
+	if cut := f.hostPage("web-2").Cut; cut != allCut {
 		t.Errorf("got %+v", cut)
 	}
 
@@ -246,7 +251,8 @@ func TestWarningsErrorsAndDriftAreKeptApart(t *testing.T) {
 		r.Items = []drift.Item{it}
 		r.Status.Differences = []status.Difference{{Resource: it.Resource, Severity: it.Severity, Cause: status.New}}
 	})
-	c.says("/infra/hosts/web-2", "No drift", "Warnings /etc/app/0.conf : it has no mode", "!never applied", "!Drift State")
+	c.says("/infra/hosts/web-2", "No drift", "Warnings /etc/app/0.conf : it has no mode",
+		"!never applied", "!Drift State")
 
 	f.reportNext(s, 0, func(r *message.Report) { r.Problem = "the release was rejected" })
 	f.reportNext(s, 2, func(r *message.Report) { r.Problem = "the release was rejected" })

@@ -34,7 +34,10 @@ func TestMain(m *testing.M) {
 	if dir, err := os.UserCacheDir(); err == nil {
 		cacheDir = filepath.Join(dir, "gyrum-tests")
 	}
-	os.Exit(m.Run())
+
+	code := m.Run()
+	_ = os.RemoveAll(commandLine.dir) // it is only a temporary directory
+	os.Exit(code)
 }
 
 var portsTaken atomic.Int32

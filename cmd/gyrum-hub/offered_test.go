@@ -21,7 +21,6 @@ import (
 	"gyrum.ai/app/protocol/signature/signaturetest"
 	"gyrum.ai/app/protocol/view"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/util/built"
 )
 
 // TestEveryOfferedCommandIsAccepted brings fleets into the states of offered_states_test.go. In
@@ -31,7 +30,7 @@ func TestEveryOfferedCommandIsAccepted(t *testing.T) {
 	if testing.Short() {
 		t.Skip("builds and runs the command line")
 	}
-	all := &offers{programs: built.Programs(t, "gyrum", "gyrum-link"), mention: commandPattern(t)}
+	all := &offers{programs: programs(t), mention: commandPattern(t)}
 	stories := 0
 	t.Run("states", func(t *testing.T) {
 		for name, story := range offerStories {

@@ -88,7 +88,8 @@ func TestAddressesWithoutARoute(t *testing.T) {
 			t.Errorf("%s leads to %s with status %d", path, at, status)
 		}
 	}
-	for _, path := range []string{"/nothing", "/infra/changes/", "/infra/hosts/web-1/x", "/signout", "//other.invalid/"} {
+	unknown := []string{"/nothing", "/infra/changes/", "/infra/hosts/web-1/x", "/signout", "//other.invalid/"}
+	for _, path := range unknown {
 		status, _, page := c.visit(path)
 		if status != http.StatusNotFound || !strings.Contains(page, "no page at") || !strings.Contains(page, "<nav") {
 			t.Errorf("%s: %d: %s", path, status, page)

@@ -53,7 +53,8 @@ Exit codes: 0 no changes, 2 changes, 1 a result is unknown.`,
 					fmt.Fprint(p.out, p.style().FleetPlan(v, true))
 					switch {
 					case against != "" && text.WritesFiles(v):
-						fmt.Fprintln(p.out, "\nA tape has no lines of files; gyrum diff-catalog shows the changed ones.")
+						fmt.Fprintln(p.out,
+							"\nA tape has no lines of files; gyrum diff-catalog shows the changed ones.")
 					case len(v.Changes)+len(unknown) > 0:
 					case against != "" && v.States[filter.Drift]+v.States[filter.Error] > 0:
 						fmt.Fprintln(p.out, "This catalog adds no change. gyrum fleet status shows what differs already.")

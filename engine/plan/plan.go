@@ -69,7 +69,8 @@ func Make(ctx context.Context, o *Options, observer Observer) (*Plan, error) {
 	}
 	noteWritersBeneath(steps)
 	o.addWarnings(steps)
-	p := &Plan{Steps: order(steps, &o.Target), Prior: <-prior, Checked: resources, Observations: observations, host: o.Target.Host}
+	p := &Plan{Steps: order(steps, &o.Target), Prior: <-prior, Checked: resources,
+		Observations: observations, host: o.Target.Host}
 	p.accepted, p.omitsHealthCommands = o.Accepted, o.OmitsHealthCommands
 	findReplacements(steps)
 	keepForSkipped(ctx, o, observer, p.Steps)

@@ -86,7 +86,8 @@ var routes = []route{
 	{"DELETE /infra/hosts/{host}", view.Admin, "Remove a host and revoke its key", nil, empty},
 
 	{"POST /releases/announce", "", "Exchange a release's signature for an uploader token", release.Bundle{}, view.SignedIn{}},
-	{"POST /releases", uploader, "Publish the announced release, or list its missing files", release.Bundle{}, view.Published{}},
+	{"POST /releases", uploader, "Publish the announced release, or list its missing files",
+		release.Bundle{}, view.Published{}},
 	{"PUT /files/{digest}?part&parts", uploader, "Upload a file of a release", binary, empty},
 	{"POST /policy", view.Viewer, "Read the signing policy; also accepts a signer's signature", release.PolicyQuery{}, release.PolicyStatus{}},
 	{"POST /policy/signatures", "", "Add a signature to a policy change", release.SignedPolicy{}, release.SignedPolicy{}},

@@ -82,7 +82,10 @@ func (m *Member) judge(ctx context.Context, used []use, catalog string, items []
 				m.finishPatch(ctx, u, h, problem, recorded)
 			}
 		case u.Result == string(approval.Began): // items may be older than the apply, so only later checks count
-			again := func() verdict.Snapshot { h, unknown = m.health(ctx); return h } // h may have seen the apply halfway
+			again := func() verdict.Snapshot { // h may have seen the apply halfway
+				h, unknown = m.health(ctx)
+				return h
+			}
 			if err := m.finish(u, again); err != nil {
 				return err
 			}

@@ -134,7 +134,8 @@ func (p Publisher) Publish(ctx context.Context, c *operator.Client, key string) 
 	if sent > 0 {
 		for i, digest := range answer.Missing {
 			p.Bar.Say(fmt.Sprintf("sending file %d of %d", i+1, len(answer.Missing)))
-			if err := parts.Upload(digest, func(path string, body []byte) error { return uploader.Do(ctx, pipe.Put, path, body, nil) }); err != nil {
+			put := func(path string, body []byte) error { return uploader.Do(ctx, pipe.Put, path, body, nil) }
+			if err := parts.Upload(digest, put); err != nil {
 				return err
 			}
 		}

@@ -103,10 +103,25 @@ type Fleet struct {
 
 // New returns a fleet without hosts. interval is the time between two heartbeats.
 func New(now time.Time, interval time.Duration) *Fleet {
-	return &Fleet{started: now, Interval: interval, hosts: map[string]*Host{}, changes: shared{}, releases: map[string]*release.Text{}, rollouts: map[string]*Rollout{},
-		silences: silenceLog{byHost: map[string][]view.Silence{}},
-		ready:    make(chan struct{}), news: make(chan struct{}), results: map[string]results{}, leftOut: map[string][]view.Omission{}, listening: now, pools: map[string]*Pool{},
-		waiting: map[string]bool{message.Hosts: true, message.Desired: true, message.Approvals: true, message.Progress: true, message.Reports: true}}
+	return &Fleet{
+		started:   now,
+		listening: now,
+		Interval:  interval,
+		hosts:     map[string]*Host{},
+		changes:   shared{},
+		releases:  map[string]*release.Text{},
+		pools:     map[string]*Pool{},
+		rollouts:  map[string]*Rollout{},
+		results:   map[string]results{},
+		leftOut:   map[string][]view.Omission{},
+		silences:  silenceLog{byHost: map[string][]view.Silence{}},
+		ready:     make(chan struct{}),
+		news:      make(chan struct{}),
+		waiting: map[string]bool{
+			message.Hosts: true, message.Desired: true, message.Approvals: true,
+			message.Progress: true, message.Reports: true,
+		},
+	}
 }
 
 // Ready is closed when everything that was stored is known.
@@ -170,7 +185,9 @@ func (f *Fleet) drop(h *Host) {
 
 // place returns where a host is among the others, or belongs.
 func (f *Fleet) place(name string) (at int, there bool) {
-	return slices.BinarySearchFunc(f.order, name, func(h *Host, name string) int { return words.CompareNames(h.Name, name) })
+	return slices.BinarySearchFunc(f.order, name, func(h *Host, name string) int {
+		return words.CompareNames(h.Name, name)
+	})
 }
 
 // touch tells everybody who waits that something has changed.

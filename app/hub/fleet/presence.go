@@ -57,7 +57,8 @@ func (f *Fleet) notePresence(ctx context.Context, s *store.Store, now time.Time)
 	if err := replaceShared(ctx, s, silentKey, next, known.revision); err != nil {
 		return err
 	}
-	return errors.Join(recordHosts(ctx, s, hostSilent, "stopped reporting", gone), recordHosts(ctx, s, hostBack, "resumed reporting", back))
+	return errors.Join(recordHosts(ctx, s, hostSilent, "stopped reporting", gone),
+		recordHosts(ctx, s, hostBack, "resumed reporting", back))
 }
 
 // replaceShared replaces a list that hubs share, unless another hub was faster.

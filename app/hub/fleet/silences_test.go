@@ -44,7 +44,8 @@ func TestTimeline(t *testing.T) {
 		}
 
 		var got []string
-		for _, p := range view.Timeline(history, backdated(log.byHost["web-1"], history, tt.host, 2*time.Minute), at(100)) {
+		silences := backdated(log.byHost["web-1"], history, tt.host, 2*time.Minute)
+		for _, p := range view.Timeline(history, silences, at(100)) {
 			got = append(got, fmt.Sprint(p.State, " ", p.Length().Minutes()))
 		}
 		if strings.Join(got, ", ") != tt.want {

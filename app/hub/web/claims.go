@@ -53,7 +53,8 @@ func (o *oidcLogin) userName(claims map[string]any) (string, error) {
 	if name := text(o.NameClaim); name != "" {
 		return name, nil
 	}
-	return "", refuse(http.StatusForbidden, "%s sent no string in the claim %s; an admin must check oidc.name_claim and oidc.scopes", o.Name, o.NameClaim)
+	return "", refuse(http.StatusForbidden,
+		"%s sent no string in the claim %s; an admin must check oidc.name_claim and oidc.scopes", o.Name, o.NameClaim)
 }
 
 // missingClaim returns a claim that a sign-in needs and that the provider has not left out on purpose, or "".

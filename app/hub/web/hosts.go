@@ -174,8 +174,10 @@ func (s *Server) admit(r *http.Request, who *view.Session, in view.Admission) (a
 	var asked invite.Asked
 	revision, err := s.Store.Get(ctx, message.Invites, askPrefix+host, &asked)
 	var joined fleet.Registration
-	_, _ = s.Store.Get(ctx, message.Hosts, host, &joined)                             // most hosts that ask have not joined
-	if key != "" && (joined.Key == key || asked.Key == key && asked.Admitted != "") { // a second click
+	_, _ = s.Store.Get(ctx, message.Hosts, host, &joined) // most hosts that ask have not joined
+
+	isSecondClick := key != "" && (joined.Key == key || asked.Key == key && asked.Admitted != "")
+	if isSecondClick {
 		return struct{}{}, nil
 	}
 

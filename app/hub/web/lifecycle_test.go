@@ -42,6 +42,7 @@ func TestARolloutShowsHowFarItsHostsAreRestored(t *testing.T) {
 	for state, text := range map[string]string{message.RestoreRunning: "Restoring:", message.RestoreFailed: "Restore failed:", message.RestoreDone: "Restored:"} {
 		r := view.Rollout{ID: "X", Record: approval.Record{State: approval.Stopped}, Text: approval.Text{Pools: map[string]string{"a": ""}},
 			Progress: []approval.Progress{{Host: "web-1", Result: approval.Failed, Changed: true}}, Restored: []view.Restoration{{Host: "web-1", State: state}}}
-		wantOnPage(t, "onerollout", &rolloutPage{Rollout: &rolloutPart{Rollout: r}}, map[string]bool{text: true, "q=pool:a": true, "failed and undone": state == message.RestoreDone})
+		wantOnPage(t, "onerollout", &rolloutPage{Rollout: &rolloutPart{Rollout: r}},
+			map[string]bool{text: true, "q=pool:a": true, "failed and undone": state == message.RestoreDone})
 	}
 }

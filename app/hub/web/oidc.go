@@ -157,8 +157,8 @@ func (s *Server) identify(r *http.Request, a *attempt) (name string, role view.R
 	switch code, why := r.FormValue("error"), r.FormValue("error_description"); code {
 	case "":
 	case "access_denied":
-		return "", "", refuse(http.StatusForbidden, "%s has refused the sign-in (%.200s). Try again, or ask its admin for access",
-			s.oidc.Name, cmp.Or(why, code))
+		return "", "", refuse(http.StatusForbidden,
+			"%s has refused the sign-in (%.200s). Try again, or ask its admin for access", s.oidc.Name, cmp.Or(why, code))
 	default:
 		return "", "", fmt.Errorf("the authorization request ended with %s: %s", code, why)
 	}
@@ -195,10 +195,12 @@ func (s *Server) identify(r *http.Request, a *attempt) (name string, role view.R
 		maps.Copy(claims, more)
 	}
 	if claim := s.oidc.missingClaim(claims); claim != "" && infoErr != nil && provider.UserInfoEndpoint() != "" {
-		return "", "", fmt.Errorf("the ID token has no claim %s, and the UserInfo request for it failed: %w", claim, infoErr)
+		return "", "", fmt.Errorf("the ID token has no claim %s, and the UserInfo request for it failed: %w",
+			claim, infoErr)
 	}
 	if flag := verifiedBy[s.oidc.Claim]; flag != "" && claims[flag] != true && claims[flag] != "true" {
-		return "", "", refuse(http.StatusForbidden, "%s has not verified your %s (%s is not true), so it cannot give you a role", s.oidc.Name, s.oidc.Claim, flag)
+		return "", "", refuse(http.StatusForbidden,
+			"%s has not verified your %s (%s is not true), so it cannot give you a role", s.oidc.Name, s.oidc.Claim, flag)
 	}
 	if name, err = s.oidc.userName(claims); err != nil {
 		return "", "", err

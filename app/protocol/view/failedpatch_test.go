@@ -17,10 +17,12 @@ func TestFailedPatch(t *testing.T) {
 		earlier  []Rollout
 		refused  bool
 	}{
-		"a shared version":         {[]string{"b=1", "c=1"}, []Rollout{failed}, true},
-		"a newer version":          {[]string{"b=2"}, []Rollout{failed}, false},
-		"a retry has succeeded":    {[]string{"b=1"}, []Rollout{rollout(approval.Done, approval.Good, "b=1"), failed}, false},
-		"a retry was stopped":      {[]string{"b=1"}, []Rollout{rollout(approval.Stopped, approval.Held, "b=1"), failed}, true},
+		"a shared version": {[]string{"b=1", "c=1"}, []Rollout{failed}, true},
+		"a newer version":  {[]string{"b=2"}, []Rollout{failed}, false},
+		"a retry has succeeded": {[]string{"b=1"},
+			[]Rollout{rollout(approval.Done, approval.Good, "b=1"), failed}, false},
+		"a retry was stopped": {[]string{"b=1"},
+			[]Rollout{rollout(approval.Stopped, approval.Held, "b=1"), failed}, true},
 		"a reboot that has failed": {nil, []Rollout{rollout(approval.Stopped, approval.Failed)}, true},
 	} {
 		if got := FailedPatch(&approval.Patch{Versions: c.versions, Reboot: true}, c.earlier); (got != nil) != c.refused {

@@ -86,7 +86,8 @@ func (l *listing) describe(d inventory.Difference, c *Change) []string {
 		return []string{cmp.Or(after.Units[d.Name].Boot, "not enabled"), after.Units[d.Name].State}
 	case d.Kind == inventory.KindFirewall:
 		if l.Diff {
-			c.Diff = filediff.Between([]byte(before.Rulesets[d.Name].Rules()+"\n"), []byte(after.Rulesets[d.Name].Rules()+"\n"))
+			c.Diff = filediff.Between([]byte(before.Rulesets[d.Name].Rules()+"\n"),
+				[]byte(after.Rulesets[d.Name].Rules()+"\n"))
 		}
 		return []string{"different rules"}
 	}

@@ -152,7 +152,8 @@ func parse(whole string) (word, error) {
 			return word{}, fmt.Errorf("the states are %v", States())
 		}
 		state := State(value)
-		return word{match: func(h *Host, _ time.Time) bool { return h.State == state || state == Drift && h.Drifts }}, nil
+		has := func(h *Host, _ time.Time) bool { return h.State == state || state == Drift && h.Drifts }
+		return word{match: has}, nil
 	case "health":
 		if !slices.Contains([]string{"healthy", "degraded", "unknown"}, value) {
 			return word{}, fmt.Errorf("write health:healthy, health:degraded or health:unknown")
@@ -169,7 +170,8 @@ func parse(whole string) (word, error) {
 	case "differs":
 		term := idTerm(whole, value)
 		term.differs = true
-		return word{term: term, match: func(h *Host, _ time.Time) bool { return h.Differs != nil && h.Differs(like) }}, nil
+		differs := func(h *Host, _ time.Time) bool { return h.Differs != nil && h.Differs(like) }
+		return word{term: term, match: differs}, nil
 	}
 	term := idTerm(whole, text)
 	return word{term: term, match: func(h *Host, _ time.Time) bool { return h.Has != nil && h.Has(term.Like) }}, nil

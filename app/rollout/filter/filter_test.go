@@ -17,7 +17,8 @@ func TestWordsSelectHosts(t *testing.T) {
 		words string
 		want  bool
 	}{
-		{"", true}, {"web-1", true}, {"web", true}, {"db", false}, {"WEB-1", true}, {"host:Web-*", true}, {"-WEB", false},
+		{"", true}, {"web-1", true}, {"web", true}, {"db", false},
+		{"WEB-1", true}, {"host:Web-*", true}, {"-WEB", false},
 		{"-db", true},
 		{"host:web-*", true}, {"host:web", false}, {"role:web", true}, {"role:we*", true}, {"-role:web", false}, {"role:db", false},
 		{"label.site=fra", true}, {"label.site=f*", true}, {"label.site=ams", false}, {"label.rack=", false},
@@ -47,8 +48,8 @@ func TestWordsThatSayNothing(t *testing.T) {
 
 // A host verifies the filter of an approval against the catalog that was signed for it.
 func TestFiltersForApprovals(t *testing.T) {
-	for words, want := range map[string]bool{"": true, "role:web label.site=fra -host:web-1 web": true, "state:drift": false, "role:web seen:<1h": false, "file:/etc/x": false,
-		"package:nginx=installed": false} {
+	for words, want := range map[string]bool{"": true, "role:web label.site=fra -host:web-1 web": true,
+		"state:drift": false, "role:web seen:<1h": false, "file:/etc/x": false, "package:nginx=installed": false} {
 		if f, err := filter.Parse(words); err != nil || f.Fixed() != want {
 			t.Errorf("%q: %v, %v", words, f.Fixed(), err)
 		}

@@ -133,7 +133,8 @@ func (h *host) row() (view.Host, []view.Change) {
 		return row, nil
 	}
 	row.Reported, row.Digest, row.Revision = r.Plan.FinishedAt, r.Plan.Catalog.Digest, r.Plan.Catalog.Revision
-	changes := view.WholeChangesOf(&message.Report{Host: h.Name, Items: r.Plan.Items, Changes: r.Changes, Diffs: r.Diffs})
+	changes := view.WholeChangesOf(&message.Report{Host: h.Name, Items: r.Plan.Items,
+		Changes: r.Changes, Diffs: r.Diffs})
 	for _, ch := range changes {
 		row.Pending = row.Pending || ch.Reason.Code == recorded.MountPending
 		if ch.Severity == drift.SeverityWarn {

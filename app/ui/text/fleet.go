@@ -315,8 +315,8 @@ func FleetMarkdown(v *view.Fleet, unknown []string) string {
 		fmt.Fprintf(&b, "| %s | %s | %s |\n", where, markdownCode(c.Resource.ID), markdownCode(cmp.Or(strings.Join(how, ", "), c.Reason.Text)))
 	}
 	if WritesFiles(v) {
-		b.WriteString("\nThis omits the changed lines of files. `gyrum diff-catalog` shows those between two catalogs, " +
-			"and `gyrum fleet plan` those of the published one.\n")
+		b.WriteString("\nThis omits the changed lines of files. `gyrum diff-catalog` shows those between two " +
+			"catalogs, and `gyrum fleet plan` those of the published one.\n")
 	}
 	if len(unknown) > 0 {
 		fmt.Fprintf(&b, "\nNot known: %s, %s.\n", words.Count(len(unknown), "host"), strings.Join(unknown[:min(len(unknown), 10)], ", "))

@@ -11,7 +11,8 @@ import (
 )
 
 // pullUnit matches the resources with which the guide lets a host pull its catalog.
-var pullUnit = regexp.MustCompile(`(?s)  - type: file\n    path: /etc/systemd/system/follow-catalog.service\n.*?\nEND\n`)
+var pullUnit = regexp.MustCompile(
+	`(?s)  - type: file\n    path: /etc/systemd/system/follow-catalog.service\n.*?\nEND\n`)
 
 // TestStatusShowsAFailedPull breaks and repairs the pull of docs/fleet-with-git.md.
 func TestStatusShowsAFailedPull(t *testing.T) {
@@ -24,7 +25,8 @@ func TestStatusShowsAFailedPull(t *testing.T) {
 
 	recipe := realhost.WithArchive()
 	recipe.Installed = []string{"git"}
-	m := bareWith(t, &recipe, ownCache(t), realhost.Bind{Outside: filepath.Join(repository(), "packaging"), Inside: "/p"})
+	m := bareWith(t, &recipe, ownCache(t),
+		realhost.Bind{Outside: filepath.Join(repository(), "packaging"), Inside: "/p"})
 	pull := strings.TrimSuffix(pullUnit.FindString(string(guide)), "END\n")
 	m.put("host-roles/t.yaml", "role: t\nversion: 1\nresources:\n"+pull+`
   - {type: systemd_unit, name: watch.timer, state: started}

@@ -61,7 +61,8 @@ func TestAHubShowsWhatIsOnTheHosts(t *testing.T) {
 		})
 	}
 
-	l.hub.Write("/srv/catalog/host-roles/web.yaml", strings.Replace(statesRole, "tiny-conf", "tiny-conf, state: absent", 1))
+	l.hub.Write("/srv/catalog/host-roles/web.yaml",
+		strings.Replace(statesRole, "tiny-conf", "tiny-conf, state: absent", 1))
 	l.hub.Shell(operatorEnv + "gyrum fleet publish")
 	l.awaitReport(first, "the new catalog", func(r *message.Report) bool { return len(r.Items) == 2 })
 	l.awaitTruth(first, "installed 1.1, stopped")
