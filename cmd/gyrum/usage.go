@@ -106,7 +106,10 @@ func flagError(cmd *cobra.Command, err error) error {
 	}
 	if unknown, is := errors.AsType[*pflag.NotExistError](err); is {
 		name := unknown.GetSpecifiedName()
-		if unknown.GetSpecifiedShortnames() != "" {
+		if word := unknown.GetSpecifiedShortnames(); strings.ContainsAny(word, ":.") {
+			return usage("%s has no flag -%s; write -- before a filter that begins with a hyphen",
+				cmd.CommandPath(), name)
+		} else if word != "" {
 			return usage("%s has no flag -%s", cmd.CommandPath(), name)
 		}
 		var known []string

@@ -166,6 +166,7 @@ func TestAUnitThatAPackageMayStartIsAnItem(t *testing.T) {
 	stopped.State = "stopped"
 	b := newBench(t, "r", pkg("d"), stopped)
 	same(t, "items", entries(b.check()), []string{"install package:d", "stop systemd_unit:d.service"})
+	same(t, "cause", b.check().Items[1].BecauseOf, []string{"package:d"})
 	b.after["package:d"] = func() { b.units["d.service"] = map[string]string{} }
 	result := b.apply()
 	same(t, "done", b.did, []string{"install package:d", "stop systemd_unit:d.service"})

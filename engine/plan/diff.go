@@ -97,6 +97,9 @@ func diffUntilStable(ctx context.Context, observer Observer, steps []*Step, disp
 				if s.Derived {
 					s.becauseOf = s.changedInputs
 				}
+				if s.Derived && len(s.changedInputs) == 0 {
+					s.becauseOf = asked[s.position].Package
+				}
 			}
 		}
 		resolve()

@@ -30,14 +30,23 @@ func PublishedUndoOn(settings release.UndoSettings, v *view.Fleet, hosts []strin
 	return strings.Join(values, ""), nil
 }
 
+// IgnoringUndoOn returns the hosts whose gyrum is too old to know an approval's undo_on.
+func IgnoringUndoOn(v *view.Fleet) map[string]bool {
+	isOld := map[string]bool{}
+	for _, h := range v.Hosts {
+		isOld[h.Name] = compat.Before(compat.OfProgram(h.Gyrum), approval.UndoOnSince)
+	}
+	return isOld
+}
+
 // Undoing says what the hosts of an approval undo by themselves, and names those that are too old
 // for that. All versions obey undo_on_failure.
 func Undoing(t *approval.Text, v *view.Fleet, hosts []string) string {
 	var tooOld []string
-	for _, h := range v.Hosts {
-		isOld := compat.Before(compat.OfProgram(h.Gyrum), approval.UndoOnSince)
-		if isOld && t.UndoOn != "" && !t.UndoOnFailure && slices.Contains(hosts, h.Name) {
-			tooOld = append(tooOld, h.Name)
+	isOld := IgnoringUndoOn(v)
+	for _, host := range hosts {
+		if isOld[host] && t.UndoOn != "" && !t.UndoOnFailure {
+			tooOld = append(tooOld, host)
 		}
 	}
 

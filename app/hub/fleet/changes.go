@@ -15,6 +15,8 @@ type difference struct {
 	of    *one
 	since time.Time
 	cause status.Cause
+	// steps are the host's own words for the change. Their old values are not part of its key.
+	steps []drift.Change
 }
 
 // one is a change that some hosts share.
@@ -35,11 +37,14 @@ func (s shared) add(r *message.Report) []difference {
 			continue
 		}
 		key := c.Key
-		d := difference{s[key], c.Since, c.Cause}
+		d := difference{s[key], c.Since, c.Cause, c.Changes}
 		if d.of == nil {
 			c.Hosts, c.Since, c.Cause = nil, time.Time{}, ""
 			d.of = &one{Change: c, key: key}
 			s[key] = d.of
+		}
+		if slices.Equal(d.steps, d.of.Changes) {
+			d.steps = d.of.Changes // one copy for all hosts
 		}
 		d.of.hosts++
 		all = append(all, d)
@@ -66,7 +71,13 @@ func (g groups) add(h *Host) {
 			copied := d.of.Change
 			c = &copied
 			c.Hosts = make([]string, 0, d.of.hosts)
+			c.Changes = slices.Clone(d.steps)
 			g[d.of] = c
+		}
+		for i := range min(len(c.Changes), len(d.steps)) {
+			if c.Changes[i].From != d.steps[i].From { // no old value is true of all its hosts
+				c.Changes[i].From = ""
+			}
 		}
 		c.Hosts = append(c.Hosts, h.Name)
 		if !d.since.IsZero() && (c.Since.IsZero() || d.since.Before(c.Since)) {

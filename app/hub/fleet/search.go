@@ -156,7 +156,7 @@ func (s *search) explainTerm(t *filter.Term) view.SearchNote {
 		for id, found := range h.Resources {
 			if t.State != "" && t.Like(id) {
 				isAccepted = isAccepted || t.Accepts(found)
-				states[view.NewResource(id, found).State] = true
+				states[strings.TrimSpace(view.NewResource(id, found).State+" "+found.Version)] = true
 			}
 		}
 	}

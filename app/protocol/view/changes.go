@@ -90,6 +90,9 @@ func WholeChangesOf(r *message.Report) []Change {
 		if drift.DescribeOrigin(it.Origin) != "" {
 			changes[i].Origin = it.Origin
 		}
+		if len(it.BecauseOf) > 0 && d.Cause == status.Host && it.Origin == "" {
+			changes[i].Cause = "" // its declaration is the same, but nobody has touched it
+		}
 		changes[i].Key = described(&changes[i])
 	}
 	return changes

@@ -20,6 +20,8 @@ type Rollout struct {
 	Labels map[string]string
 	// Paused hosts follow the others of their label, because their wave waits for the end of the pause.
 	Paused map[string]bool
+	// Unprotected hosts would not undo an outage, so the seed puts them behind the others.
+	Unprotected map[string]bool
 	// Subjects has the set of the roles and resources that an apply changes. It is nil for other
 	// rollouts.
 	Subjects map[string]map[string]bool
@@ -96,6 +98,9 @@ func (d *division) tiers() [6][]string {
 		}
 		tiers[tier] = append(tiers[tier], host)
 		turns[host] = Turn(d.Seed, host)
+		if d.Unprotected[host] {
+			turns[host] = "z" + turns[host] // after all hexadecimal digits
+		}
 	}
 
 	seen := map[string]bool{}

@@ -173,3 +173,14 @@ func TestTheSizesOfWaves(t *testing.T) {
 		}
 	}
 }
+
+func TestAHostThatCannotUndoIsNoCanaryForAnEqualOne(t *testing.T) {
+	r := Rollout{Sizes: usualSizes, Plans: map[string]string{"old-1": "p", "new": "p", "old-2": "p"}}
+	r.Unprotected = map[string]bool{"old-1": true, "old-2": true}
+
+	for _, r.Seed = range []string{"a", "b", "c", "d", "e", "f", "g", "h"} {
+		if waveOf, _ := waveOfEach(t, r); waveOf["new"] != 0 {
+			t.Errorf("with the seed %s, the waves are %v", r.Seed, waveOf)
+		}
+	}
+}
