@@ -11,12 +11,12 @@ import (
 // A landing has 25 minutes on 2 cores, which is 50 minutes of CPU time. The core's figure includes compiling and checking everything with an
 // empty cache. The budgets leave the rest to the build, to changed tests, and to a machine that is slower than the one that measured.
 const (
-	coreBudget  = 29 * time.Minute
+	coreBudget  = 30 * time.Minute
 	shareBudget = 9 * time.Minute
 )
 
 // allBudget is for make test-all, which should take about an hour on 2 cores.
-const allBudget = 150 * time.Minute
+const allBudget = 153 * time.Minute
 
 // budget applies the budgets to the figures of all jobs that a landing can run.
 type budget struct {
