@@ -20,6 +20,7 @@ var notOverSSH = regexp.MustCompile(`_test\.go$|_gen\.go$|/testdata/` +
 	`|^app/(discover|adopt/ansible|adopt/ansiblerun)/` + // adopt's hints are its own
 	`|^app/(hub|fleet|protocol|evaluator|change/bootstrap|rehearse/hostscan|author/(scaffold|starter|tapes))/` +
 	`|^app/(agent/\w+|change/chroot|ui/text/(agent|fleet|metrics)\w*)\.go` + // these are local too
+	`|^app/ui/filediff/hub\.go` + // only a hub gets these diffs
 	`|^engine/catalog/(finding|lint/lint)\.go` + // reference texts
 	`|^(engine/undo/pending|internal/backend/checkout/update)\.go`) // unit descriptions and a reflog entry
 
