@@ -58,7 +58,7 @@ func TestFaultsOfTheFullRun(t *testing.T) {
 	for cpu, want := range map[time.Duration]string{
 		0:               `the job "short" has no figure`,
 		time.Second:     "",
-		2 * time.Second: "make test-all takes 2h30m1s of CPU time, and its budget is 2h30m0s",
+		2 * time.Second: "make test-all takes 2h33m1s of CPU time, and its budget is 2h33m0s",
 	} {
 		b.costs["short"] = cost{cpu: cpu}
 		got := strings.Join(b.faultsOfAll(), "\n")
