@@ -8,13 +8,6 @@ import (
 	"gyrum.ai/tools/tests/realhost"
 )
 
-// nginxSite returns a site on port 8080 that gives one answer, and the unit that serves it.
-func nginxSite(answer string) string {
-	return fmt.Sprintf(`
-	- {type: file, path: /etc/nginx/conf.d/a.conf, content: "server { listen 8080; return 200 %s; }"}
-	- {type: systemd_unit, name: nginx.service, state: started, reload_on: ["file:/etc/nginx/**"]}`, answer)
-}
-
 func TestNginxServesItsNewConfigurationWhenTheWatchEnds(t *testing.T) {
 	realhost.OneRelease(t)
 	t.Parallel()

@@ -236,6 +236,18 @@ func bootNginxFleet(b *testing.B, gyrum string) *nginxFleet {
 	return fleet
 }
 
+// nginxSite returns a site on port 8080 with one answer, and the unit that serves it. The unit has
+// a probe, as in the library's role and in an adopted one.
+func nginxSite(answer string) string {
+	return fmt.Sprintf(`
+	- {type: file, path: /etc/nginx/conf.d/a.conf, content: "server { listen 8080; return 200 %s; }"}
+	- type: systemd_unit
+	  name: nginx.service
+	  state: started
+	  reload_on: ["file:/etc/nginx/**"]
+	  health: {http: "http://127.0.0.1:8080/"}`, answer)
+}
+
 // reload changes the site of the first hosts, and returns how long the apply has taken.
 func (f *nginxFleet) reload(count int) time.Duration {
 	f.version++
