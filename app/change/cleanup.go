@@ -76,6 +76,9 @@ func (r *run) writeCleanup(ctx context.Context, dir string) (*undo.Cleanup, undo
 	r.Origin.Catalog = e.HostPlan().CatalogID()
 	logs, err := r.applies()
 	if err == nil {
+		err = requireModules(r.Config.Plugins, logs)
+	}
+	if err == nil {
 		err = undo.CopyTypes(dir, r.Config.Catalog, logs...)
 	}
 	if err != nil {

@@ -10,6 +10,7 @@ import (
 	"gyrum.ai/app/ssh/remote"
 	"gyrum.ai/app/ui/exit"
 	"gyrum.ai/app/ui/text"
+	"gyrum.ai/internal/drift"
 )
 
 // Cleanup is like Apply for the removal of what the catalog no longer declares.
@@ -24,6 +25,17 @@ func (c *Controller) Cleanup(words string, q change.Request, r Rollout) error {
 		}
 		return c.call(h, r)
 	}
+	// Only the host knows the types in its journal, and it refuses to plan without their modules.
+	callWithModules := func(h *host, r remote.Request) *remote.Reply {
+		reply := call(h, r)
+		if reply.Exit != drift.ExitError || h.lost || h.target.Types == nil {
+			return reply
+		}
+		c.Transport.Release(&h.target)
+		h.target.Types = nil
+		return call(h, r)
+	}
+
 	c.Style.Idle = "nothing to remove"
 	c.Style.OmitsRoles = true
 	err := c.planAndReview(func(h *host) {
@@ -32,7 +44,8 @@ func (c *Controller) Cleanup(words string, q change.Request, r Rollout) error {
 		planning.Adopted = q.Adopted
 		r := c.changeRequest(h, planning)
 		r.Ledger.Position = true
-		h.setPlan(c.callAndReview(h, r, call))
+		h.target.Types = h.appliedTypes()
+		h.setPlan(c.callAndReview(h, r, callWithModules))
 		c.protect(h, q)
 	})
 	if err != nil {

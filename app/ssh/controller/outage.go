@@ -25,6 +25,6 @@ func (c *Controller) recoverAfterSoak(h *host, asked change.Request) {
 	q.UndoOn = asked.UndoOn
 	r := c.changeRequest(h, q)
 	r.Job = rand.Text()
-	r.Downloads = h.mayFetch()
+	r.Downloads = h.mayFetch(change.Undo)
 	h.recovery = c.callWithCatalog(h, r)
 }

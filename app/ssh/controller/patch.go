@@ -54,6 +54,9 @@ func (c *Controller) Patch(words string, q change.Request, r Rollout, limits Pat
 	if err := s.selectHosts(words); err != nil {
 		return err
 	}
+	for _, h := range s.hosts {
+		h.target.Types = h.patchedTypes()
+	}
 	if q.Patch.Images {
 		err := s.patchImages(r)
 		return change.WithTroubledProjects(err, s.troubledProjects())

@@ -91,7 +91,7 @@ func (c *Controller) Send(words string, q change.Request) error {
 	c.each(timeout, func(h *host) {
 		r := c.changeRequest(h, q)
 		if q.Reject { // it may use a control master, which can be the only way into the host
-			r.Job, r.Downloads = rand.Text(), true
+			r.Job, r.Downloads = rand.Text(), h.mayFetch(change.Undo)
 			h.result = c.callUndo(h, r)
 		} else {
 			h.target.NewConnection = q.Kind == change.Confirm

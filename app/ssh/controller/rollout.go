@@ -64,7 +64,7 @@ func (c *Controller) job(h *host, q change.Request) remote.Request {
 	c.beginAttempt(h, q.Kind)
 	r.Ledger.Attempt = &h.attempt
 	r.Job = rand.Text()
-	r.Downloads = q.Kind != change.Apply || h.mayFetch()
+	r.Downloads = h.mayFetch(q.Kind)
 	return r
 }
 

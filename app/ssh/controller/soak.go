@@ -70,7 +70,7 @@ func (c *Controller) askForVerdict(h *host) {
 func (c *Controller) undoChange(h *host, q change.Request) {
 	r := c.changeRequest(h, q)
 	r.Job = rand.Text()
-	r.Downloads = h.mayFetch()
+	r.Downloads = h.mayFetch(change.Undo)
 	r.Keep = true
 	reply := c.callUndo(h, r)
 	h.undo = &undoing{reply: reply, lost: h.lost}

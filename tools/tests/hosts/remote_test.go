@@ -149,8 +149,18 @@ func TestSSHLogins(t *testing.T) {
 		m.prints("cat /var/lib/gyrum/ssh/gyrum-*/verified", "line directory file symlink")
 		m.prints("find /var/lib/gyrum/ssh -name gyrum-link", "")
 		m.Shell(stored + " undo last --auto-confirm; test ! -e /etc/needed") // as the timer would, without a controller
+
+		m.operator(0, "gyrum ssh apply --auto-confirm")
+		m.resources("")
+		m.operator(0, "gyrum ssh cleanup --auto-confirm", "1 host converged")
+		m.prints("cat /var/lib/gyrum/ssh/gyrum-*/verified", "line directory file symlink")
+
+		// As after an upgrade, the host lacks a module that only its journal asks for.
+		m.Shell("rm -r /var/lib/gyrum/ssh/gyrum-*")
 		m.operator(0, "gyrum ssh cleanup --auto-confirm")
 		m.Shell("cmp /opt/gyrum/gyrum " + stored)
+		m.operator(0, "gyrum ssh undo --auto-confirm", "1 host converged")
+		m.prints("find /var/lib/gyrum/ssh -name gyrum-link", "")
 	})
 	host.sshCase("a damaged upload is rejected and a damaged program is replaced", func(m *managed) {
 		m.Shell("truncate -s 1000 " + stored)
