@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"gyrum.ai/app/change/local"
@@ -168,7 +169,16 @@ func (r *run) execute(ctx context.Context, e *engine.Engine) error {
 		}
 		return err
 	}
+	var observing sync.Mutex // later actions go on during a watch
+	ctx = verdict.AnnouncingWatches(ctx, func(notice string) {
+		observing.Lock()
+		defer observing.Unlock()
+		r.Observer.Watching(notice)
+	})
 	o.Progress = func(it drift.Item) {
+		observing.Lock()
+		defer observing.Unlock()
+
 		if it.Result == nil {
 			r.Observer.Working(fmt.Sprintf("%s %s", it.Action.Verb, it.Resource.ID))
 		} else {

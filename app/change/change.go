@@ -143,6 +143,8 @@ type Outcome struct {
 type Observer interface {
 	// Working names the current step.
 	Working(step string)
+	// Watching explains a long wait that begins. The user must see it at once.
+	Watching(notice string)
 	Note(format string, args ...any)
 	// List gets a list, which may be empty, that the user should know before or beside the plan.
 	List(title string, lines []string)

@@ -9,6 +9,7 @@ import (
 	"gyrum.ai/app/rehearse"
 	"gyrum.ai/app/rollout/ledger"
 	"gyrum.ai/app/rollout/updated"
+	"gyrum.ai/app/ssh/remote"
 	"gyrum.ai/app/ui/exit"
 	"gyrum.ai/app/ui/term"
 	"gyrum.ai/app/ui/text"
@@ -47,6 +48,14 @@ func (p *printer) Working(step string) {
 	if p.onStep != nil {
 		p.onStep(step)
 	}
+}
+
+func (p *printer) Watching(notice string) {
+	if p.onStep != nil { // a controller gets the output only at the end
+		p.onStep(remote.NoticePrefix + notice)
+		return
+	}
+	p.bar.Aside(func() { p.say("%s", text.Clean(notice)) })
 }
 
 func (p *printer) Note(format string, args ...any) {

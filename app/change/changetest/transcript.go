@@ -20,6 +20,9 @@ type Transcript struct {
 // Working implements change.Observer.
 func (t *Transcript) Working(step string) { t.Note("working: %s", step) }
 
+// Watching implements change.Observer.
+func (t *Transcript) Watching(notice string) { t.Note("%s", notice) }
+
 // Note implements change.Observer.
 func (t *Transcript) Note(format string, args ...any) { fmt.Fprintf(t, format+"\n", args...) }
 

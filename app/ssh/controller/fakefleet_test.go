@@ -82,6 +82,8 @@ type fleet struct {
 	at func(h *fakeHost, point string) error
 	// starting, unless nil, is called before a host is added to started.
 	starting func()
+	// notice, unless empty, is what each host sends during its change.
+	notice string
 
 	// These describe the command that runs.
 	cancel  context.CancelFunc
@@ -220,6 +222,9 @@ func (f *fleet) Call(ctx context.Context, t *remote.Target, r remote.Request) (*
 			f.starting()
 		}
 		f.started = append(f.started, h.Name)
+		if f.notice != "" {
+			t.Progress(remote.NoticePrefix + f.notice)
+		}
 	}
 	reply := h.serve(r)
 	if h.atDeath == nil {

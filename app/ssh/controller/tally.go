@@ -5,9 +5,11 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
+	"gyrum.ai/app/ssh/remote"
 	"gyrum.ai/app/ui/text"
 	"gyrum.ai/internal/util/words"
 )
@@ -20,6 +22,8 @@ type tally struct {
 	sync.Mutex
 	done, total int
 	active      map[string]*step
+	// notices are those that any host has sent during the command.
+	notices []string
 }
 
 // step is what a host is doing.
@@ -52,6 +56,18 @@ func (t *tally) isCurrent(host string, s *step) bool {
 	t.Lock()
 	defer t.Unlock()
 	return t.active[host] == s
+}
+
+// isNew reports whether no host has sent a notice before, and remembers it.
+func (t *tally) isNew(notice string) bool {
+	t.Lock()
+	defer t.Unlock()
+
+	if slices.Contains(t.notices, notice) {
+		return false
+	}
+	t.notices = append(t.notices, notice)
+	return true
 }
 
 // lines returns the count of hosts, and a line for each active one. If they exceed rows, the slowest get one.
@@ -87,6 +103,13 @@ func (c *Controller) begin(hosts int, timeout time.Duration) {
 
 // progress is remote.Target.Progress.
 func (c *Controller) progress(host, what string) {
+	if notice, ok := strings.CutPrefix(what, remote.NoticePrefix); ok {
+		if c.tally.isNew(notice) {
+			c.atConsole(func() { c.Say("%s: %s", host, text.Clean(notice)) })
+		}
+		return
+	}
+
 	s := c.tally.set(host, what)
 	if s == nil || c.Bar != nil || c.Quiet || c.JSON {
 		return

@@ -258,7 +258,7 @@ func awaitReply(l *login, t *Target, key age.Recipient, p *program, r Request) (
 		case m.Reply != nil:
 			return m.Reply, nil
 		case m.Progress != "":
-			t.Progress(fmt.Sprintf("%.200s", m.Progress))
+			t.Progress(fmt.Sprintf("%.400s", m.Progress))
 		case m.Tunnel != nil && r.tunnel != nil:
 			m.Tunnel.handle(r.tunnel, l.stdin)
 		case m.NeedLink:

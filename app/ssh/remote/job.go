@@ -74,7 +74,7 @@ func (s *Server) startJob(argv []string, input []byte, file *os.File) (reply *Re
 	}
 	for lines := bufio.NewScanner(progress); lines.Scan(); {
 		started = true
-		s.progress.Store(lines.Text())
+		s.report(lines.Text())
 	}
 	err = cmd.Wait()
 	if reply := storedReply(file); reply != nil {
@@ -90,7 +90,7 @@ func ServeJob(ctx context.Context, handle Handler) error {
 		return err
 	}
 	fmt.Println() // for startJob
-	reply := handle(ctx, &r, func(text string) { fmt.Printf("%.200s\n", text) })
+	reply := handle(ctx, &r, func(text string) { fmt.Printf("%.400s\n", text) })
 	file := os.NewFile(jobDescriptor, "the result of the apply")
 	return errors.Join(json.NewEncoder(file).Encode(reply), file.Sync())
 }

@@ -8,6 +8,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -27,6 +28,9 @@ const (
 
 const heartbeat = 500 * time.Millisecond
 
+// NoticePrefix marks a text of progress that is no step, but a line for the user.
+const NoticePrefix = "notice: "
+
 // Handler runs the local command of a request.
 type Handler func(ctx context.Context, r *Request, progress func(string)) *Reply
 
@@ -43,11 +47,12 @@ type Server struct {
 	CacheDir string
 	Handle   Handler
 
-	in       *bufio.Reader
-	key      *age.X25519Identity
-	sending  sync.Mutex
-	out      *json.Encoder
-	progress atomic.Value
+	in      *bufio.Reader
+	key     *age.X25519Identity
+	sending sync.Mutex
+	out     *json.Encoder
+	// step and notice are the texts that the next heartbeats take along.
+	step, notice atomic.Value
 	// held are the locks that keep the program and the catalog from being pruned.
 	held []*os.File
 }
@@ -150,7 +155,7 @@ func (s *Server) delegate(ctx context.Context, o *order) (reply *Reply, err erro
 	_ = o.ScheduledHost().UpdateProgram(s.Self) // the timer keeps its program, and the status shows if that fails
 	s.prunePrograms()
 	if o.Job == "" {
-		return s.Handle(ctx, &o.Request, func(text string) { s.progress.Store(text) }), nil
+		return s.Handle(ctx, &o.Request, s.report), nil
 	}
 	return s.runJob(&o.Request)
 }
@@ -161,11 +166,23 @@ func (s *Server) send(m message) error {
 	return s.out.Encode(m)
 }
 
+// report keeps a text for the next heartbeat. A step replaces the previous one, but not a notice.
+func (s *Server) report(text string) {
+	if strings.HasPrefix(text, NoticePrefix) {
+		s.notice.Store(text)
+	} else {
+		s.step.Store(text)
+	}
+}
+
 // sendHeartbeats returns when the controller has gone. Progress travels with the heartbeats, so a stalled connection never blocks
 // a command.
 func (s *Server) sendHeartbeats(ctx context.Context) {
 	for Sleep(ctx, heartbeat) == nil {
-		text, _ := s.progress.Swap("").(string)
+		text, _ := s.notice.Swap("").(string)
+		if text == "" {
+			text, _ = s.step.Swap("").(string)
+		}
 		if s.send(message{Progress: text}) != nil {
 			return
 		}

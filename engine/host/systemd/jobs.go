@@ -337,6 +337,7 @@ func (w *Writer) watch(ctx context.Context, jobs []*job) {
 			return
 		}
 		if spent == 0 {
+			verdict.AnnounceUnits(ctx, watchedLong(jobs))
 			host.Started(ctx)
 		}
 
@@ -354,6 +355,16 @@ func (w *Writer) watch(ctx context.Context, jobs []*job) {
 		}
 		w.sleep(ctx, step-time.Since(began))
 	}
+}
+
+// watchedLong returns the units that get the long watch.
+func watchedLong(jobs []*job) (names []string) {
+	for _, j := range jobs {
+		if !j.ended && j.occasion() == verdict.AfterRestart {
+			names = append(names, j.Name)
+		}
+	}
+	return names
 }
 
 // awaitsWorkers reports whether nginx may yet prove the job's reload.

@@ -2,10 +2,13 @@ package systemd
 
 import (
 	"context"
+	"errors"
+	"strings"
 	"testing"
 	"time"
 
 	"gyrum.ai/engine/host"
+	"gyrum.ai/internal/record/verdict"
 	"gyrum.ai/internal/system/sdbus"
 )
 
@@ -29,7 +32,8 @@ type control struct {
 	a *asked
 }
 
-func (c control) Hold(context.Context, string) func() { return func() {} }
+func (c control) ResetFailed(context.Context, string) error { return nil }
+func (c control) Hold(context.Context, string) func()       { return func() {} }
 func (c control) Job(_ context.Context, kind host.UnitJobKind, _ string) (func(context.Context) (string, error), error) {
 	c.a.jobs = append(c.a.jobs, kind)
 	c.a.p.ActiveState, c.a.p.SubState = "active", "running"
@@ -43,6 +47,39 @@ func TestAStartDoesNotWaitForARestart(t *testing.T) {
 		w := NewWriter(NewUnits(a, Config{}), control{a: a}, nil, sdbus.Sleep)
 		if err := w.Run(context.Background(), []host.UnitJob{{Name: "a.service", Kind: host.StartUnit}})[0]; err != nil || len(a.jobs) != 1 || a.jobs[0] != want {
 			t.Errorf("%s: jobs %v, %v", sub, a.jobs, err)
+		}
+	}
+}
+
+func TestOnlyTheFirstLongWatchIsAnnounced(t *testing.T) {
+	for name, c := range map[string]struct {
+		kind         host.UnitJobKind
+		typ          string
+		judgesOutage bool
+		notices      int
+	}{
+		"a restart":                {host.RestartUnit, "simple", true, 1},
+		"an outage would stay":     {host.RestartUnit, "simple", false, 0},
+		"the unit reports a start": {host.RestartUnit, "notify", true, 0},
+		"a start":                  {host.StartUnit, "simple", true, 0},
+	} {
+		a := &asked{p: sdbus.Properties{LoadState: "loaded", ActiveState: "active", SubState: "running", Type: c.typ}}
+		pauses := 0
+		w := NewWriter(NewUnits(a, Config{}), control{a: a}, nil, func(context.Context, time.Duration) { pauses++ })
+		var notices []string
+		ctx := verdict.AnnouncingWatches(t.Context(), func(notice string) {
+			notices = append(notices, notice)
+			if pauses > 0 || !strings.Contains(notice, "a.service and 1 other unit stay up for 10 s") {
+				t.Errorf("%s: got %q after %d pauses", name, notice, pauses)
+			}
+		})
+		if c.judgesOutage {
+			ctx = host.JudgingOutages(ctx)
+		}
+
+		jobs := []host.UnitJob{{Name: "a.service", Kind: c.kind}, {Name: "b.service", Kind: c.kind}}
+		if err := errors.Join(append(w.Run(ctx, jobs), w.Run(ctx, jobs)...)...); err != nil || len(notices) != c.notices {
+			t.Errorf("%s: got %q, %v", name, notices, err)
 		}
 	}
 }

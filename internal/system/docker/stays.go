@@ -47,6 +47,8 @@ func (r Reader) Watch(ctx context.Context, since time.Time, selects func(Contain
 		if err != nil || w.look(state.Containers, time.Now()) {
 			return state, err
 		}
+		verdict.AnnounceContainers(ctx, w.unproven)
+
 		select {
 		case <-ctx.Done():
 			return State{}, fmt.Errorf("the watch of Docker's containers was interrupted: %w", context.Cause(ctx))
@@ -68,6 +70,9 @@ type watch struct {
 	began time.Time
 	// known has the answers that a later look could not repeat, by id.
 	known map[string]verdict.Answer
+	// unproven has the names of the started containers that the last look has left to a long wait,
+	// for lack of a health check.
+	unproven []string
 }
 
 // look sets the condition of each container, and reports whether all are final.
@@ -76,6 +81,7 @@ func (w *watch) look(containers []Container, now time.Time) (isFinal bool) {
 		w.begin(containers, now)
 	}
 	isFinal = true
+	w.unproven = nil
 	for i := range containers {
 		c := &containers[i]
 		if c.Status != Up && c.Status != Restarting {
@@ -89,6 +95,9 @@ func (w *watch) look(containers []Container, now time.Time) (isFinal bool) {
 		switch {
 		case outlook == verdict.MustWait && isAwaited:
 			isFinal = false
+			if slices.Contains(w.started, c.ID) && !c.isProbed() && answer.Wait > verdict.AfterStart.Proof() {
+				w.unproven = append(w.unproven, c.Name)
+			}
 		case outlook == verdict.Loops, outlook == verdict.IsDown && c.Status == Restarting:
 			c.Condition = Loops
 		case outlook == verdict.IsDown, c.Status == Up && c.Health == Unhealthy:
@@ -162,7 +171,7 @@ func (w *watch) afterStart(c Container, observed verdict.Service, now time.Time)
 	case c.Health == Unhealthy:
 		observed.Unhealthy = true
 		observed.Overdue = true
-	case c.Health == Starting && h.Interval <= verdict.LongestProbeInterval:
+	case c.isProbed():
 		observed.Unhealthy = true
 		observed.Overdue = observed.Age > h.StartPeriod+time.Duration(h.Retries+1)*(h.Interval+h.Timeout)
 	}
@@ -171,6 +180,11 @@ func (w *watch) afterStart(c Container, observed verdict.Service, now time.Time)
 		return verdict.Stays(observed, verdict.AfterContainerStart)
 	}
 	return verdict.Stays(observed, verdict.AfterNeighboursStart)
+}
+
+// isProbed reports whether the first result of the container's health check is waited for.
+func (c Container) isProbed() bool {
+	return c.Health == Starting && c.HealthCheck.Interval <= verdict.LongestProbeInterval
 }
 
 func (c Container) inSurvey(observed verdict.Service) verdict.Answer {

@@ -111,6 +111,29 @@ func TestTheWatchOfAStartedContainer(t *testing.T) {
 }
 
 // The answer must not depend on where in its cycle a container is found.
+func TestOnlyALongWaitWithoutAHealthCheckIsAnnounced(t *testing.T) {
+	for name, c := range map[string]struct {
+		model model
+		at    time.Duration
+		want  int
+	}{
+		"no health check":        {model{created: second}, 2 * second, 1},
+		"is probed once an hour": {model{created: second, health: Starting, check: HealthCheck{Interval: time.Hour}}, 2 * second, 1},
+		"awaits its probe":       {model{created: second, health: Starting}, 2 * second, 0},
+		"has nearly passed":      {model{created: second}, 10 * second, 0},
+		"left alone":             {model{created: -time.Hour}, 2 * second, 0},
+	} {
+		c.model.runs = runs(forever)
+		w := watch{since: epoch, selects: func(Container) bool { return true }}
+
+		w.look([]Container{c.model.at(c.at, 0)}, epoch.Add(c.at))
+
+		if len(w.unproven) != c.want {
+			t.Errorf("%s: got %q", name, w.unproven)
+		}
+	}
+}
+
 func TestASurveyAtAnyMoment(t *testing.T) {
 	for name, c := range map[string]struct {
 		model

@@ -1,6 +1,7 @@
 package hosts
 
 import (
+	"strings"
 	"testing"
 
 	"gyrum.ai/tools/tests/realhost"
@@ -34,6 +35,19 @@ func TestACatalogWithoutSettingsIsProtected(t *testing.T) {
 		m.prints("systemctl is-active app; cat /etc/app.conf", "active\ngood")
 		m.exits(1, m.Try(local), "and was undone")
 		m.prints("systemctl is-active app; cat /etc/app.conf", "active\ngood")
+	})
+	host.sshCase("a long watch is announced", func(m *managed) {
+		const notice = "watching that app.service stays up for 10 s"
+		m.unit("app.service", "[Service]\nExecStart=sh -c 'grep good /etc/app.conf && exec sleep 1d; sleep 2; exit 1'\n")
+		m.Write("/etc/app.conf", "good\n")
+		m.Shell("systemctl daemon-reload; systemctl reset-failed; systemctl restart app")
+		m.resources(fileWith("/etc/app.conf", "late") +
+			"- {type: systemd_unit, name: app.service, state: started, restart_on: ['file:/etc/app.conf']}")
+
+		if out := m.says(1, applyAll, "t: "+notice); strings.Count(out, notice) != 1 {
+			m.t.Errorf("the notice is repeated: %s", out)
+		}
+		m.exits(1, m.Try(local), notice)
 	})
 	host.sshCase("a lock-out is undone", func(m *managed) {
 		m.resources(fileWith("/etc/ssh/sshd_config.d/a.conf", "AllowUsers rooot"))
