@@ -1,9 +1,13 @@
 package main
 
 import (
+	"maps"
+	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 )
 
 func TestARunThatLeavesTheWrongStateIsAnError(t *testing.T) {
@@ -39,5 +43,89 @@ func TestOnlyAnIdleMachinePublishes(t *testing.T) {
 		if err := checkIdle([]byte(loadavg), idleBefore); (err == nil) != idle {
 			t.Errorf("%q: %v", loadavg, err)
 		}
+	}
+}
+
+func TestEachCommandIsMeasuredOrLeftOut(t *testing.T) {
+	page, err := os.ReadFile("../../../docs/reference/commands.md") // a test of cmd/gyrum keeps it complete
+	if err != nil {
+		t.Fatal(err)
+	}
+	var names []string
+	for _, found := range regexp.MustCompile("(?m)^\\| `gyrum ([^`]+)`").FindAllStringSubmatch(string(page), -1) {
+		names = append(names, found[1])
+	}
+
+	// The page lists a group before its commands, so the last name that fits is the command's own.
+	measured := map[string]bool{}
+	for _, r := range selectCommands(regexp.MustCompile("")) {
+		for _, name := range slices.Backward(names) {
+			if strings.HasPrefix(r.run+" ", "gyrum "+name+" ") {
+				measured[name] = true
+				break
+			}
+		}
+	}
+
+	for _, name := range names {
+		if _, isLeftOut := leftOut[name]; isLeftOut == measured[name] {
+			t.Errorf("gyrum %s needs either a row in commands.go or a reason in leftOut", name)
+		}
+	}
+	for name := range leftOut {
+		if !slices.Contains(names, name) {
+			t.Errorf("leftOut has %q, which is no command", name)
+		}
+	}
+}
+
+func TestEachRowHasItsOwnName(t *testing.T) {
+	all, names := selectCommands(regexp.MustCompile("")), map[string]bool{}
+	for _, r := range all {
+		if names[r.String()] {
+			t.Errorf("two rows have the name %q", r)
+		}
+		names[r.String()] = true
+	}
+	for _, r := range all {
+		if r.against != "" && !names[r.against] {
+			t.Errorf("%s is compared with %q, which is no row", r, r.against)
+		}
+	}
+}
+
+func TestTheSeedSelectsTheShapesAndTheSizeMultipliesThem(t *testing.T) {
+	resources := func(g generator) (n float64) {
+		for _, text := range g.catalog() {
+			n += float64(strings.Count(text, "type: "))
+		}
+		return n
+	}
+	small := generator{seed: 1, size: 1}
+
+	if !maps.Equal(small.catalog(), small.catalog()) || !maps.Equal(small.host(), small.host()) {
+		t.Error("one seed has two results")
+	}
+	if resources(small) == resources(generator{seed: 2, size: 1}) {
+		t.Error("another seed has the same number of resources")
+	}
+	if growth := resources(generator{seed: 1, size: 10}) / resources(small); growth < 9 || growth > 11 {
+		t.Errorf("ten times the size has %.1f times the resources", growth)
+	}
+}
+
+func TestTheWorstCommandComesFirst(t *testing.T) {
+	took := func(d time.Duration) sample { return sample{runs: []figure{{Computing: d * time.Second}}} }
+	results := []result{
+		{command: command{run: "quick"}, own: []sample{took(1), took(2)}},
+		{command: command{run: "slow"}, own: []sample{took(9), took(90)}},
+		{command: command{run: "grows"}, own: []sample{took(1), took(13)}},
+		{command: command{run: "hangs"}, own: []sample{took(1), {err: errTooSlow}}},
+	}
+
+	slices.SortFunc(results, worseFirst)
+	want := regexp.MustCompile(`(?s)hangs \| 1.00 → too slow .*grows \| 1.00 → 13.00 \| \*\*13.0 ×.*slow .*\| 10.0 ×.*quick`)
+	if table := growthTable(results); !want.MatchString(table) {
+		t.Error(table)
 	}
 }

@@ -1,13 +1,14 @@
 package main
 
 import (
+	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
-	"time"
 
 	"gyrum.ai/tools/tests/realhost"
 )
@@ -29,20 +30,11 @@ func boot(s *session, binary, release string, rounds int, chosen []tool) *bench 
 	for _, t := range chosen {
 		recipe.Include = append(recipe.Include, t.packages...)
 	}
-	program := s.TempDir()
-	programs := map[string]string{"gyrum": binary, "bench": "/proc/self/exe"}
+	programs := map[string]string{"gyrum": binary}
 	if release != "" {
 		programs[releaseName] = release
 	}
-	for name, from := range programs {
-		raw, err := os.ReadFile(from)
-		if err == nil {
-			err = os.WriteFile(filepath.Join(program, name), raw, 0o755)
-		}
-		if err != nil {
-			s.Fatal(err)
-		}
-	}
+	program := s.copyPrograms(programs)
 	b := &bench{session: s, rounds: rounds, tools: chosen, hasRelease: release != ""}
 	b.Host = realhost.Boot(s, realhost.Options{Durable: true, Recipe: &recipe, Hostname: "t", Binds: []realhost.Bind{
 		{Outside: program, Inside: "/opt/gyrum"}, {Outside: plainFolder(s), Inside: "/etc/many", Writable: true},
@@ -55,6 +47,20 @@ func boot(s *session, binary, release string, rounds int, chosen []tool) *bench 
 		b.useNewSettings(releaseName, releaseCatalog)
 	}
 	return b
+}
+
+// copyPrograms returns a new folder with this program, and with others under the names that are their keys.
+func (s *session) copyPrograms(programs map[string]string) string {
+	dir := s.TempDir()
+	s.check(os.Chmod(dir, 0o755))
+
+	programs["bench"] = "/proc/self/exe"
+	for name, from := range programs {
+		raw, err := os.ReadFile(from)
+		s.check(err)
+		s.check(os.WriteFile(filepath.Join(dir, name), raw, 0o755))
+	}
+	return dir
 }
 
 // useNewSettings writes the settings of a program's new catalogs into a catalog.
@@ -163,17 +169,25 @@ func (b *bench) primeCommand() []string {
 	return strings.Fields(string(command))
 }
 
-// measure runs the jobs inside the host, with the copy of this program there.
 func (b *bench) measure(j jobs) []figure {
+	figures, err := measureIn(b.Host, j)
+	b.session.check(err)
+	return figures
+}
+
+// measureIn runs the jobs inside a host, with the copy of this program there.
+func measureIn(h *realhost.Host, j jobs) ([]figure, error) {
 	raw, err := json.Marshal(j)
 	if err != nil {
-		b.session.Fatal(err)
+		return nil, err
 	}
-	begun := time.Now()
-	r := b.RunWith(nil, string(raw), "bench", "-measure")
+
+	r := h.RunWith(nil, string(raw), "bench", "-measure")
+	if r.Code != 0 {
+		return nil, errors.New(cmp.Or(strings.TrimPrefix(r.Stderr, "bench: "), r.String()))
+	}
+
 	var figures []figure
-	if err := json.Unmarshal([]byte(r.Stdout), &figures); err != nil || r.Code != 0 {
-		b.session.Fatalf("after %v: %v\n%s", time.Since(begun), err, r)
-	}
-	return figures
+	err = json.Unmarshal([]byte(r.Stdout), &figures)
+	return figures, err
 }

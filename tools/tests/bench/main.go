@@ -1,6 +1,6 @@
 // Command bench compares gyrum with other tools. Each workload is described once and written for all of them. The tools run in
 // turn on one real host, whose state is verified after every run. The results are medians and ratios; docs/dev/performance.md has
-// the method. With -catalogs it measures instead how long it takes to validate large catalogs.
+// the method. With -set commands it measures instead how every command of gyrum grows.
 package main
 
 import (
@@ -8,25 +8,33 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"path/filepath"
 	"regexp"
+	"time"
 
 	"gyrum.ai/tools/tests/realhost"
 )
 
 func main() {
 	rounds := flag.Int("rounds", 5, "how often each command runs; the medians are printed")
-	set := flag.String("set", "", "measure only this table: first-run, everyday, growth, or tutorial, whose only peer is ansible")
-	only := flag.String("only", "", "measure only the rows whose \"POLICY: TASK\" matches this regular expression")
+	set := flag.String("set", "", "measure only this table: commands, first-run, everyday, growth, or tutorial, whose only peer is ansible")
+	only := flag.String("only", "", "measure only the rows whose \"POLICY: TASK\" or command matches this regular expression")
 	peers := flag.String("peers", "cf-agent,floor", "the tools beside gyrum, of cf-agent, floor, puppet and ansible; the last two are slow")
 	write := flag.Bool("write", false, "replace the measured tables in docs/dev/performance.md; needs an idle machine")
 	binary := flag.String("gyrum", "bin/gyrum", "the program")
-	release := flag.String("release", "", "the gyrum of an earlier release, which is measured in the same rounds")
+	release := flag.String("release", "", "the gyrum of an earlier release, or its directory; it is measured in the same rounds")
 	starting := flag.Bool("start", false, "measure how long gyrum takes to start; needs neither root nor a host")
-	large := flag.Bool("catalogs", false, "measure gyrum validate, gyrum lint and cue vet on large catalogs; needs neither root nor a host")
+	seed := flag.Uint64("seed", 1, "for -set commands: selects the generated catalog and host")
+	sizes := flag.String("sizes", "1,10", "for -set commands: one or two sizes, as multiples of a small team's")
+	limit := flag.Duration("limit", time.Minute, "for -set commands: ends a command that takes longer")
 	rebuild := flag.Bool("fresh", false, "measure gyrum rehearse --fresh for the nginx example, with a cached base; needs a Debian mirror")
 	inside := flag.Bool("measure", false, "used within the host: measures the commands that standard input lists")
 	least := flag.String("floor", "", "used within the host: makes only the necessary calls of a check or an apply")
 	flag.Parse()
+	if info, err := os.Stat(*release); err == nil && info.IsDir() {
+		*release = filepath.Join(*release, "gyrum")
+	}
+
 	s := &session{}
 	os.Exit(s.run(func() {
 		switch {
@@ -38,8 +46,11 @@ func main() {
 			s.check(floor(*least))
 		case *starting:
 			s.start(*binary, *release)
-		case *large:
-			s.catalogs(*binary, *rounds)
+		case *set == "commands":
+			s.commands(survey{
+				binary: *binary, release: *release, only: *only, sizes: *sizes,
+				seed: *seed, rounds: *rounds, limit: *limit, write: *write,
+			})
 		case *rebuild:
 			s.fresh(*binary, *rounds)
 		default:
@@ -55,19 +66,15 @@ func main() {
 			if why := realhost.Missing(); why != "" {
 				s.Fatal(why)
 			}
-			needIdle := func(limit float64) {
-				if *write {
-					loadavg, _ := os.ReadFile("/proc/loadavg") // checkIdle refuses an empty text
-					s.check(checkIdle(loadavg, limit))
-				}
+			if *write {
+				s.needIdle(idleBefore)
 			}
-			needIdle(idleBefore)
 			b := boot(s, *binary, *release, *rounds, chosen)
 			for _, t := range tables {
 				text := b.table(t)
 				fmt.Print("\n", text)
-				if needIdle(idleDuring); *write {
-					s.check(writePage("docs/dev/performance.md", t.name, text))
+				if *write {
+					s.publish(t.name, text)
 				}
 			}
 		}

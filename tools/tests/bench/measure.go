@@ -38,6 +38,8 @@ type figure struct {
 	Peak int64 `json:"peak"`
 	// Computing is the processor time of both, in user and system mode.
 	Computing time.Duration `json:"computing"`
+	// Sent is the number of bytes that were sent over the network. Only a site counts them.
+	Sent int64 `json:"-"`
 	// WallTimes and ComputingTimes are ratios to the first job of the same round. Commands that run one after the
 	// other are slowed down in the same way by other work on the machine.
 	WallTimes      float64 `json:"wall_times"`
@@ -67,16 +69,22 @@ func measure(j jobs) ([]figure, error) {
 
 	var figures []figure
 	for i, job := range j.Jobs {
-		figures = append(figures, figure{
-			Name:           job.Name,
-			Wall:           median(runs[i], func(f figure) time.Duration { return f.Wall }),
-			Peak:           median(runs[i], func(f figure) int64 { return f.Peak }),
-			Computing:      median(runs[i], func(f figure) time.Duration { return f.Computing }),
-			WallTimes:      median(runs[i], func(f figure) float64 { return f.WallTimes }),
-			ComputingTimes: median(runs[i], func(f figure) float64 { return f.ComputingTimes }),
-		})
+		f := medians(runs[i])
+		f.Name = job.Name
+		figures = append(figures, f)
 	}
 	return figures, nil
+}
+
+func medians(runs []figure) figure {
+	return figure{
+		Wall:           median(runs, func(f figure) time.Duration { return f.Wall }),
+		Peak:           median(runs, func(f figure) int64 { return f.Peak }),
+		Computing:      median(runs, func(f figure) time.Duration { return f.Computing }),
+		Sent:           median(runs, func(f figure) int64 { return f.Sent }),
+		WallTimes:      median(runs, func(f figure) float64 { return f.WallTimes }),
+		ComputingTimes: median(runs, func(f figure) float64 { return f.ComputingTimes }),
+	}
 }
 
 func one(j job) (figure, error) {

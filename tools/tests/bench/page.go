@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"gyrum.ai/tools/tests/realhost"
 )
 
 // The highest load averages at which figures are published: before the first run, and with the benchmark's own load.
@@ -22,6 +24,17 @@ func checkIdle(loadavg []byte, limit float64) error {
 		return fmt.Errorf("-write: the load average is %.2f, and figures are published only up to %.1f; wait until the machine is idle", load, limit)
 	}
 	return nil
+}
+
+func (s *session) needIdle(limit float64) {
+	loadavg, _ := os.ReadFile("/proc/loadavg") // checkIdle refuses an empty text
+	s.check(checkIdle(loadavg, limit))
+}
+
+// publish writes a table into the documentation, unless the machine has been busy.
+func (s *session) publish(name, text string) {
+	s.needIdle(idleDuring)
+	s.check(writePage("docs/dev/performance.md", name, text))
 }
 
 // writePage replaces one table of the page.
@@ -67,8 +80,14 @@ func (b *bench) table(t table) string {
 				b.ask("du -sm "+cacheDir+" | cut -f1"), b.ask("stat -c %s /opt/gyrum/gyrum | numfmt --to=si | sed 's/M/ M/'"))
 		}
 	}
-	return fmt.Sprintf("%s\n%sMedians of %d runs on %d cores (%s), Debian %s, at a load average of %s.\n", &out, &notes, b.rounds, runtime.NumCPU(),
-		b.ask("lscpu | sed -n 's/^Model name: *//p'"), b.ask("cut -d. -f1 /etc/debian_version"), b.ask("cut -d' ' -f1 /proc/loadavg"))
+	return fmt.Sprintf("%s\n%s%s", &out, &notes, conditions(b.Host, b.rounds))
+}
+
+// conditions returns the sentence below a table that describes the machine.
+func conditions(h *realhost.Host, rounds int) string {
+	return fmt.Sprintf("Medians of %d runs on %d cores (%s), Debian %s, at a load average of %s.\n",
+		rounds, runtime.NumCPU(), h.Shell("lscpu | sed -n 's/^Model name: *//p'"),
+		h.Shell("cut -d. -f1 /etc/debian_version"), h.Shell("cut -d' ' -f1 /proc/loadavg"))
 }
 
 func (b *bench) ask(command string) string { return strings.TrimSpace(b.Shell(command)) }

@@ -283,6 +283,9 @@ func (h *Host) Name() string { return h.options.Hostname }
 // Address returns the host's address in its network, or "" without a network.
 func (h *Host) Address() string { return h.address }
 
+// Root returns the path at which this process sees the running host's files, with its /proc and /sys.
+func (h *Host) Root() string { return fmt.Sprintf("/proc/%d/root", h.machine.leader) }
+
 // PowerCut kills every process of the host at once. Files that it wrote stay. The page cache stays too, so this does
 // not show a missing fsync.
 func (h *Host) PowerCut() {
