@@ -19,19 +19,19 @@ func (c *Catalog) Keep(q manualedit.Request) (*manualedit.Patch, error) {
 }
 
 func (c *Catalog) rendering(host string, plan *HostPlan) *keep.Rendering {
-	r := &keep.Rendering{Dir: c.dir, InCUE: c.inCUE, HostFile: plan.record.file, Resources: plan.Resources}
+	r := &keep.Rendering{Dir: c.dir, InCUE: c.inCUE, BaseRole: BaseRole, HostFile: plan.record.file, Resources: plan.Resources}
 	for _, u := range plan.Roles {
 		r.Roles = append(r.Roles, keep.Role{UsedAs: u.Name, Role: plan.roles[u.Name]})
 	}
 
-	r.Values = func(role string) (*expand.Role, expand.Request) {
+	r.Origins = func(role string) *expand.Origins {
 		compiled, _ := c.withValues(role)
 		if compiled == nil {
-			return nil, expand.Request{}
+			return nil
 		}
 		rec, _ := c.catalog()
 		settings, _ := c.converted(compiled, plan.record, rec, role) // the plan has no errors
-		return compiled, (&lookups{catalog: c, host: plan.record, role: role}).request(settings)
+		return compiled.Origins((&lookups{catalog: c, host: plan.record, role: role}).request(settings))
 	}
 
 	r.EachHost = func(visit func(string, []drift.Resource, bool)) {
@@ -51,28 +51,33 @@ func (c *Catalog) rendering(host string, plan *HostPlan) *keep.Rendering {
 		return names, roles != nil
 	}
 
-	r.With = func(files map[string][]byte) (*keep.Rendering, error) { return c.renderingWith(host, files) }
+	r.With = func(files map[string][]byte) (*keep.Rendering, []keep.Mistake) { return c.renderingWith(host, files) }
 	r.Close = func() { c.Close() }
 	return r
 }
 
-// renderingWith opens the catalog again with other contents in some files. The error is the first
-// one in the host's part of it.
-func (c *Catalog) renderingWith(host string, files map[string][]byte) (*keep.Rendering, error) {
+// renderingWith opens the catalog again with other contents in some files. It returns the errors
+// in the host's part of it instead, if there are any.
+func (c *Catalog) renderingWith(host string, files map[string][]byte) (*keep.Rendering, []keep.Mistake) {
 	draft, err := Open(c.path)
 	if err != nil {
-		return nil, err
+		return nil, []keep.Mistake{{Err: err}}
 	}
-	draft.dir.Pending = files
+	draft.dir.Replace(files)
 	draft.evaluator = c.evaluator
 	draft.loader.Reserved = c.loader.Reserved
 	draft.loader.Own = c.loader.Own
 	draft.loader.Declined = c.loader.Declined
 
 	plan, found := draft.Host(host)
-	if plan == nil {
-		draft.Close()
-		return nil, fmt.Errorf("the catalog would be invalid: %s", words.Printable(found[0].String()))
+	if plan != nil {
+		return draft.rendering(host, plan), nil
 	}
-	return draft.rendering(host, plan), nil
+
+	draft.Close()
+	mistakes := make([]keep.Mistake, len(found))
+	for i, f := range found {
+		mistakes[i] = keep.Mistake{Pos: f.Pos, Err: fmt.Errorf("the catalog would be invalid: %s", words.Printable(f.String()))}
+	}
+	return nil, mistakes
 }

@@ -343,7 +343,7 @@ func hasLoop(t *testing.T, dir string, res renderedResource) bool {
 	raw, err := os.ReadFile(filepath.Join(dir, res.Pos.File))
 	must(t, err)
 	role := document.Parse(&document.Report{}, raw)
-	name := role.At(role.PathOf(res.Pos.Line, res.Pos.Column)).Str("template")
+	name := role.At(role.Paths()[[2]int{res.Pos.Line, res.Pos.Column}]).Str("template")
 	if name == "" {
 		return false
 	}

@@ -29,22 +29,29 @@ func (n *Node) At(path []string) *Node {
 	return n
 }
 
-// PathOf returns the path of the innermost mapping that begins at a position, or nil.
-func (n *Node) PathOf(line, column int) []string {
-	for i, item := range n.Items {
-		if path := item.PathOf(line, column); path != nil {
-			return append([]string{strconv.Itoa(i)}, path...)
+// Paths returns the path of the node at each line and column. That is the innermost mapping that
+// begins there, if there is one, and the first among the copies that aliases make.
+func (n *Node) Paths() map[[2]int][]string {
+	paths := map[[2]int][]string{}
+	hasMapping := map[[2]int]bool{}
+	var visit func(n *Node, path []string)
+	visit = func(n *Node, path []string) {
+		for i, item := range n.Items {
+			visit(item, append(slices.Clip(path), strconv.Itoa(i)))
+		}
+		for _, field := range n.Fields {
+			visit(field.Value, append(slices.Clip(path), field.Name))
+		}
+
+		at := [2]int{n.Line, n.Column}
+		if n.Kind == schema.Map && !hasMapping[at] {
+			paths[at], hasMapping[at] = path, true
+		} else if paths[at] == nil {
+			paths[at] = path
 		}
 	}
-	for _, field := range n.Fields {
-		if path := field.Value.PathOf(line, column); path != nil {
-			return append([]string{field.Name}, path...)
-		}
-	}
-	if n.Kind == schema.Map && n.Line == line && n.Column == column {
-		return []string{}
-	}
-	return nil
+	visit(n, []string{})
+	return paths
 }
 
 // Equal reports whether two nodes mean the same, whatever the order of their fields. Both may be nil.

@@ -8,6 +8,7 @@ import (
 	"gyrum.ai/internal/manifest/document"
 	"gyrum.ai/internal/manifest/placeholder"
 	"gyrum.ai/internal/manifest/schema"
+	"gyrum.ai/internal/util/lazy"
 )
 
 // Provenance describes where a field of a rendered resource comes from. It is empty for a field that the role writes out or omits.
@@ -21,22 +22,91 @@ type Provenance struct {
 	IsComputed bool
 }
 
-// Provenance returns where a field comes from. index is the place of the resource in the rendered manifest, and path leads to the field.
-func (ro *Role) Provenance(q Request, index int, path []string) Provenance {
-	r := ro.renderer(q)
-	found := Provenance{IsComputed: true}
-	if !r.enter(q) {
-		return found
+// Origins traces the resources of a role on one host. Its methods take the index of a resource in
+// the rendered manifest. It is not safe for concurrent use.
+type Origins struct {
+	r         *renderer
+	resources []origins
+}
+
+// origins are the item of one resource, and the entry of the loop around it.
+type origins struct {
+	resource *expr
+	in       *entry
+}
+
+// Origins returns the origins of the resources that Render returns.
+func (ro *Role) Origins(q Request) *Origins {
+	o := &Origins{r: ro.renderer(q)}
+	if !o.r.enter(q) {
+		return o
 	}
-	visited := 0
-	r.visit = func(it *item, in *entry) {
-		if visited == index {
-			found = r.provenance(it.resource, in, path)
+
+	o.r.data = native(o.r.values)
+	o.r.visit = func(it *item, in *entry) { o.resources = append(o.resources, origins{it.resource, in}) }
+	o.r.items(ro.items, nil)
+	return o
+}
+
+// Provenance returns where the field at a path of a resource comes from.
+func (o *Origins) Provenance(index int, path []string) Provenance {
+	if index >= len(o.resources) {
+		return Provenance{IsComputed: true}
+	}
+	r := *o.r // each field has the limits and the problems for itself
+	return r.provenance(o.resources[index].resource, o.resources[index].in, path)
+}
+
+// Inputs returns the paths of the values that the fields of a resource may read, and the files of
+// its templates.
+func (o *Origins) Inputs(index int) (values [][]string, templates []string) {
+	if index >= len(o.resources) {
+		return nil, nil
+	}
+
+	in := o.resources[index].in
+	var visit func(e *expr)
+	visit = func(e *expr) {
+		for _, ref := range e.text.refs {
+			if d, _ := o.r.find(ref, in); ref.scope == scopeValue || ref.scope == scopeEach {
+				values = append(values, d.valuePath())
+			}
 		}
-		visited++
+		if e.template != nil {
+			values = append(values, e.template.valuesRead(in)...)
+			templates = append(templates, e.template.file)
+		}
+		for _, child := range e.children {
+			visit(child)
+		}
 	}
-	r.items(ro.items, nil)
-	return found
+	visit(o.resources[index].resource)
+	return values, templates
+}
+
+// valuePath returns the path of a datum among the values. For any other datum it is empty, which
+// stands for all values, because a for_each that the role lists itself can have placeholders.
+func (d datum) valuePath() []string {
+	if len(d.path) == 0 || d.path[0] != "values" {
+		return nil
+	}
+	return d.path[1:]
+}
+
+var valuesMention = lazy.Regexp(`\bvalues\b(?:\.\w+)*`)
+
+// valuesRead returns the paths of the values that a template may read in an entry of a loop.
+func (t *tmpl) valuesRead(in *entry) (paths [][]string) {
+	for _, name := range valuesMention().FindAllString(t.source, -1) {
+		paths = append(paths, strings.Split(name, ".")[1:])
+	}
+	for ; in != nil; in = in.parent {
+		paths = append(paths, in.value.valuePath())
+		if !strings.Contains(t.source, "parent") {
+			break
+		}
+	}
+	return paths
 }
 
 func (r *renderer) provenance(e *expr, in *entry, path []string) Provenance {
@@ -60,7 +130,7 @@ func (r *renderer) provenance(e *expr, in *entry, path []string) Provenance {
 	case e.template != nil:
 		text := r.traceTemplate(e, in)
 		if text != nil && r.values != nil {
-			text.Lists = r.listsOf(datum{r.values, []string{"values"}}, e, in)
+			text.Lists = r.listsRead(e, in)
 		}
 		return Provenance{Text: text, Template: e.template.file, IsComputed: text == nil}
 	case len(e.text.refs) > 0:

@@ -12,6 +12,28 @@ import (
 	"gyrum.ai/internal/manifest/schema"
 )
 
+// listsRead returns the lists that the template of an expression may print.
+func (r *renderer) listsRead(e *expr, in *entry) (lists []reverse.List) {
+	paths := e.template.valuesRead(in)
+	slices.SortFunc(paths, slices.Compare)
+	searched := []string{""} // no value has this path
+	for _, path := range paths {
+		if len(path) >= len(searched) && slices.Equal(path[:len(searched)], searched) {
+			continue
+		}
+		searched = path
+
+		d := datum{r.values, []string{"values"}}
+		for len(path) > 0 && d.Node != nil && d.Written == nil {
+			d, path = d.below(path[0], d.Child(path[0])), path[1:]
+		}
+		if d.Node != nil {
+			lists = append(lists, r.listsOf(d, e, in)...)
+		}
+	}
+	return lists
+}
+
 // listsOf returns the lists among some values whose names occur in a template.
 func (r *renderer) listsOf(d datum, e *expr, in *entry) (lists []reverse.List) {
 	if d.Written != nil {
@@ -36,12 +58,28 @@ func (r *renderer) withEntry(list datum, index int, item *document.Node, e *expr
 	at, before := r.settable(list.below(strconv.Itoa(index), item)), list.Items
 	set := func(items []*document.Node) {
 		list.Items, r.steps = items, 0
+		r.data = withNative(r.data, list.valuePath(), native(list.Node))
 		for loop := in; loop != nil; loop = loop.parent {
 			loop.native = nil
 		}
 	}
 	set(slices.Insert(slices.Clone(before), index, item))
 	return at, r.traceTemplate(e, in), func() { set(before) }
+}
+
+// withNative replaces the part at a path of a result of native, and returns the whole.
+func withNative(data any, path []string, part any) any {
+	if len(path) == 0 {
+		return part
+	}
+	switch data := data.(type) {
+	case map[string]any:
+		data[path[0]] = withNative(data[path[0]], path[1:], part)
+	case []any:
+		i, _ := strconv.Atoi(path[0]) // it is the path of a datum
+		data[i] = withNative(data[i], path[1:], part)
+	}
+	return data
 }
 
 // fieldsOfEntries returns the fields that a template's loops over a list may read of an entry, and those among them that it tests.

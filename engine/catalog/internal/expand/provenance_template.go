@@ -63,7 +63,6 @@ func (r *renderer) traceTemplate(e *expr, in *entry) *reverse.Text {
 	}
 
 	r.writing = output{e, &t.out}
-	r.data = native(r.values)
 	if parsed.Funcs(r.funcs()).Execute(t, r.templateData(e, in)) != nil {
 		return nil
 	}

@@ -28,51 +28,74 @@ type fileChange struct {
 	ifMissing bool
 	// inserts adds the value to a list, at the index that ends the path.
 	inserts bool
+	// item is set if the path leads to a new item of the role, or into it. The index in the path is
+	// the first that it may have, because other edits append items too.
+	item *document.Node
 }
 
-// apply makes the change in files, which has the contents that differ from those on disk.
-func (f fileChange) apply(dir *tree.Directory, files map[string][]byte) error {
-	info, err := dir.Root.Lstat(f.file)
+// apply makes changes of one file in files, which has the contents that differ from those on disk.
+func apply(dir *tree.Directory, files map[string][]byte, file string, changes []fileChange) error {
+	info, err := dir.Root.Lstat(file)
 	if err != nil {
 		return tree.Bare(err)
 	}
 	if !info.Mode().IsRegular() {
 		return errors.New("it is a link, which gyrum does not replace; edit the file that it leads to")
 	}
-	if f.path == nil {
-		files[f.file] = f.content
+	if last := changes[len(changes)-1]; last.path == nil {
+		files[file] = last.content
 		return nil
 	}
 
-	raw, isChanged := files[f.file]
+	raw, isChanged := files[file]
 	if !isChanged {
-		raw, err = tree.ReadRegular(dir.Root, f.file, document.MaxFile)
+		raw, err = tree.ReadRegular(dir.Root, file, document.MaxFile)
 		if err != nil {
 			return tree.Bare(err)
 		}
 	}
-	if f.ifMissing && document.Parse(&document.Report{}, raw).At(f.path) != nil {
+	raw, err = document.Update(raw, func(root *document.Node) error {
+		for _, change := range changes {
+			if err := change.edit(root); err != nil {
+				return err
+			}
+		}
 		return nil
-	}
-	raw, err = document.Update(raw, f.edit)
+	})
 	if err != nil {
 		return err
 	}
-	files[f.file] = raw
+	files[file] = raw
 	return nil
 }
 
 func (f fileChange) edit(root *document.Node) error {
-	if !f.inserts {
-		return root.Put(f.path, f.value)
+	path, value := f.path, f.value
+	if f.item != nil {
+		items := root.List(path[0])
+		index, _ := strconv.Atoi(path[1]) // override has written it
+		for index < len(items) && !document.Equal(items[index].Get("path"), f.item.Get("path")) {
+			index++
+		}
+		path = slices.Concat([]string{path[0], strconv.Itoa(index)}, path[2:])
 	}
-	last := len(f.path) - 1
-	list := root.At(f.path[:last])
-	index, err := strconv.Atoi(f.path[last])
+	if f.ifMissing && root.At(path) != nil {
+		return nil
+	}
+	if value != nil {
+		value = value.Clone() // the change of another edit may go inside it
+	}
+	if !f.inserts {
+		return root.Put(path, value)
+	}
+
+	last := len(path) - 1
+	list := root.At(path[:last])
+	index, err := strconv.Atoi(path[last])
 	if err != nil || list == nil || index > len(list.AsList()) {
 		return errors.New("it lacks the list that would get a new entry; add that by hand")
 	}
-	list.Insert(index, f.value.Clone())
+	list.Insert(index, value)
 	return nil
 }
 
@@ -83,7 +106,7 @@ func (d *draft) attempts(declared *manifest.Declared, edit manualedit.Edit) ([][
 		return nil, err
 	}
 	var parts [][][]fileChange // the alternatives for each field
-	if edit.Content != nil {
+	if edit.Content != nil && !hasContent(declared, *edit.Content) {
 		ways, err := s.content(*edit.Content)
 		if err != nil {
 			return nil, err
@@ -118,22 +141,18 @@ type site struct {
 	// role is the role's file as it is written, and item the path of the resource in it.
 	role *document.Node
 	item []string
-	// compiled is nil for a role without values.
-	compiled *expand.Role
-	request  expand.Request
+	// origins is nil for a role without values.
+	origins *expand.Origins
 }
 
 func (d *draft) siteOf(declared *manifest.Declared) (*site, error) {
-	file, report := d.plan.Dir.Parse(declared.Pos.File)
-	s := &site{declared: declared, hostFile: d.plan.HostFile, role: file.Required(report)}
-	if s.role != nil {
-		s.item = s.role.PathOf(declared.Pos.Line, declared.Pos.Column)
-	}
-	if s.item == nil {
+	role := d.outline(declared.Pos.File)
+	s := &site{declared: declared, hostFile: d.plan.HostFile, role: role.root, item: role.pathOf(declared.Pos)}
+	if s.item == nil || s.role.At(s.item).Kind != schema.Map {
 		return nil, fmt.Errorf("%s has no item of its own for it; change the role by hand", declared.Pos.File)
 	}
 
-	s.compiled, s.request = d.plan.Values(declared.Role)
+	s.origins = d.originsOf(declared.Role)
 	return s, nil
 }
 
@@ -155,8 +174,8 @@ func (s *site) field(path []string, value *document.Node) ([][]fileChange, error
 	}
 	var from expand.Provenance
 	removesField := value == nil && len(path) == 1
-	if s.compiled != nil && !s.declared.IsFromDirectory() && !removesField {
-		from = s.compiled.Provenance(s.request, s.declared.Index, path)
+	if s.origins != nil && !s.declared.IsFromDirectory() && !removesField {
+		from = s.origins.Provenance(s.declared.Index, path)
 	}
 	isText := value != nil && value.IsScalar()
 	switch {
@@ -170,12 +189,12 @@ func (s *site) field(path []string, value *document.Node) ([][]fileChange, error
 	case from.Text != nil:
 		return s.text(path, from, value.Text)
 	}
-	return [][]fileChange{{s.inRole(path, s.literal(value))}}, nil
+	return [][]fileChange{s.inRole(path, s.literal(value))}, nil
 }
 
 // literal returns a value, which may be nil, as the role has to write it.
 func (s *site) literal(value *document.Node) *document.Node {
-	if s.compiled == nil || value == nil {
+	if s.origins == nil || value == nil {
 		return value
 	}
 	return expand.Literal(value)
@@ -188,9 +207,10 @@ func (s *site) override(path []string, value *document.Node) ([][]fileChange, er
 	}
 	item := []string{"resources", strconv.Itoa(len(s.role.List("resources")))}
 	resource := (&document.Node{Kind: schema.Map}).Add("type", document.StringNode(s.declared.Type)).Add("path", document.StringNode(s.declared.Path))
+	resource = s.literal(resource)
 	return [][]fileChange{{
-		{file: s.declared.Pos.File, path: item, value: s.literal(resource), ifMissing: true},
-		{file: s.declared.Pos.File, path: slices.Concat(item, path), value: s.literal(value)},
+		{file: s.declared.Pos.File, path: item, item: resource, value: resource, ifMissing: true},
+		{file: s.declared.Pos.File, path: slices.Concat(item, path), item: resource, value: s.literal(value)},
 	}}, nil
 }
 
@@ -210,14 +230,19 @@ func (s *site) text(path []string, from expand.Provenance, edited string) ([][]f
 		case from.Template != "":
 			ways[i] = append(ways[i], fileChange{file: from.Template, content: []byte(proposal.Source)})
 		default:
-			ways[i] = append(ways[i], s.inRole(path, document.StringNode(proposal.Source)))
+			ways[i] = append(ways[i], s.inRole(path, document.StringNode(proposal.Source))...)
 		}
 	}
 	return ways, nil
 }
 
-func (s *site) inRole(path []string, value *document.Node) fileChange {
-	return fileChange{file: s.declared.Pos.File, path: slices.Concat(s.item, path), value: value}
+// inRole returns the change that sets a field of the resource's item, unless it has that value.
+func (s *site) inRole(path []string, value *document.Node) []fileChange {
+	path = slices.Concat(s.item, path)
+	if document.Equal(s.role.At(path), value) {
+		return nil
+	}
+	return []fileChange{{file: s.declared.Pos.File, path: path, value: value}}
 }
 
 // inRecord returns the changes that set a value in the host's record. A value inside a list brings the whole list there.

@@ -12,8 +12,29 @@ import (
 	"gyrum.ai/internal/record/manualedit"
 )
 
-// declarations has the views of a host's resources, by id. It is nil if the host's part of the catalog has errors.
-type declarations map[string][]byte
+// declarations has a host's resources, by id. It is nil if the host's part of the catalog has errors.
+type declarations map[string]declaration
+
+// declaration is the view of a resource, with the position of its item and its source, if it has one.
+type declaration struct {
+	view   []byte
+	pos    drift.Position
+	source string
+}
+
+func declarationOf(res *drift.Resource) declaration {
+	d := declaration{view: res.View, pos: res.Pos}
+	if res.Content != nil {
+		d.source = res.Content.Source
+	}
+	return d
+}
+
+// The changes of a resource that only one of two drafts has.
+const (
+	added   = "added"
+	removed = "removed"
+)
 
 // The changes of a host whose resources cannot be compared.
 const (
@@ -32,10 +53,11 @@ func (d *draft) declarations() map[string]declarations {
 		if !isValid {
 			return
 		}
-		d.hosts[name] = declarations{}
-		for _, res := range resources {
-			d.hosts[name][res.ID] = res.View
+		all := make(declarations, len(resources))
+		for i := range resources {
+			all[resources[i].ID] = declarationOf(&resources[i])
 		}
+		d.hosts[name] = all
 	})
 	return d.hosts
 }
@@ -44,11 +66,18 @@ func (d *draft) declarations() map[string]declarations {
 func (k *keeper) effects(before, after *draft) []manualedit.Effect {
 	var effects []manualedit.Effect
 	was, now := before.declarations(), after.declarations()
+	var changed []string
+	for name, content := range after.files {
+		if !bytes.Equal(content, before.files[name]) {
+			changed = append(changed, name)
+		}
+	}
+
 	for _, host := range slices.Sorted(maps.Keys(now)) {
 		switch {
 		case was[host] != nil && now[host] == nil:
 			effects = append(effects, manualedit.Effect{Host: host, Change: becomesInvalid})
-		case was[host] == nil && after.mayAffect(host, before):
+		case was[host] == nil && after.mayUse(host)(changed...):
 			effects = append(effects, manualedit.Effect{Host: host, Change: staysInvalid})
 		case was[host] != nil:
 			effects = append(effects, k.effectsOn(host, was[host], after)...)
@@ -60,20 +89,30 @@ func (k *keeper) effects(before, after *draft) []manualedit.Effect {
 func (k *keeper) effectsOn(host string, was declarations, after *draft) []manualedit.Effect {
 	var effects []manualedit.Effect
 	now := after.declarations()[host]
-	all := maps.Clone(was)
-	maps.Copy(all, now)
-	for _, id := range slices.Sorted(maps.Keys(all)) {
+	var changed []string
+	for id, d := range was {
+		if !bytes.Equal(d.view, now[id].view) {
+			changed = append(changed, id)
+		}
+	}
+	for id := range now {
+		if was[id].view == nil {
+			changed = append(changed, id)
+		}
+	}
+	slices.Sort(changed)
+
+	for _, id := range changed {
 		effect := manualedit.Effect{Host: host, Resource: id}
-		switch {
-		case bytes.Equal(was[id], now[id]):
-		case was[id] == nil:
-			effect.Change = "added"
-		case now[id] == nil:
-			effect.Change = "removed"
+		switch from, to := was[id].view, now[id].view; {
+		case from == nil:
+			effect.Change = added
+		case to == nil:
+			effect.Change = removed
 		case host == k.request.Host:
-			effect.Change = strings.Join(changedFields(was[id], now[id], k.editedFields(id, after)), ", ")
+			effect.Change = strings.Join(changedFields(from, to, k.editedFields(id, after)), ", ")
 		default:
-			effect.Change = strings.Join(changedFields(was[id], now[id], nil), ", ")
+			effect.Change = strings.Join(changedFields(from, to, nil), ", ")
 		}
 		if effect.Change != "" {
 			effects = append(effects, effect)
@@ -84,15 +123,17 @@ func (k *keeper) effectsOn(host string, was declarations, after *draft) []manual
 
 // editedFields returns the fields of a resource that were edited on the host, if a draft renders that edit.
 func (k *keeper) editedFields(id string, d *draft) []string {
-	i := slices.IndexFunc(k.edits, func(edit manualedit.Edit) bool { return edit.Resource == id })
-	if i < 0 || !d.plan.renders(k.edits[i]) {
+	if !d.renders(k.edits[id]) {
 		return nil
 	}
-	var names []string
-	if k.edits[i].Content != nil {
+	return fieldsOf(k.edits[id])
+}
+
+func fieldsOf(edit manualedit.Edit) (names []string) {
+	if edit.Content != nil {
 		names = append(names, "content")
 	}
-	for _, field := range k.edits[i].Fields {
+	for _, field := range edit.Fields {
 		names = append(names, field.Name)
 	}
 	return names
@@ -111,21 +152,18 @@ func changedFields(was, now []byte, except []string) []string {
 	return names
 }
 
-// mayAffect reports whether a host that cannot be rendered may have a role whose files differ from those of an earlier draft.
-func (d *draft) mayAffect(host string, earlier *draft) bool {
+// mayUse returns a function that reports whether one of some files may belong to a role of a host.
+// The host need not be valid.
+func (d *draft) mayUse(host string) func(files ...string) bool {
 	roles, isKnown := d.plan.RolesOf(host)
-	for name, content := range d.files {
-		inRoles, isRole := strings.CutPrefix(name, tree.RolesDir+"/")
-		if !isRole || bytes.Equal(content, earlier.files[name]) {
-			continue
-		}
-		role, _, isSource := strings.Cut(inRoles, "/")
-		if !isSource {
-			role = tree.Stem(role)
-		}
-		if !isKnown || slices.Contains(roles, role) {
-			return true
-		}
+	return func(files ...string) bool {
+		return slices.ContainsFunc(files, func(name string) bool {
+			inRoles, isRole := strings.CutPrefix(name, tree.RolesDir+"/")
+			role, _, isSource := strings.Cut(inRoles, "/")
+			if !isSource {
+				role = tree.Stem(role)
+			}
+			return isRole && (!isKnown || slices.Contains(roles, role))
+		})
 	}
-	return false
 }

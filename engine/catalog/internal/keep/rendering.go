@@ -14,21 +14,29 @@ type Rendering struct {
 	Dir *tree.Directory
 	// InCUE has the names of the roles that are written in CUE.
 	InCUE map[string]bool
+	// BaseRole is the role whose values other roles and hosts can read.
+	BaseRole string
 
 	// HostFile is the host's record, and Roles are its roles in their order.
 	HostFile  string
 	Roles     []Role
 	Resources []drift.Resource
-	// Values returns a role of the host with what expands it. The role is nil if it has no values.
-	Values func(role string) (*expand.Role, expand.Request)
+	// Origins traces a role of the host. It returns nil if the role has no values.
+	Origins func(role string) *expand.Origins
 
 	// EachHost renders all hosts of the catalog. RolesOf returns the names of the roles of one.
 	EachHost func(visit func(name string, resources []drift.Resource, isValid bool))
 	RolesOf  func(host string) (roles []string, isKnown bool)
 
 	// With renders the same host with other contents in some files. Close releases its result.
-	With  func(files map[string][]byte) (*Rendering, error)
+	With  func(files map[string][]byte) (*Rendering, []Mistake)
 	Close func()
+}
+
+// Mistake is an error in the host's part of a catalog.
+type Mistake struct {
+	Pos drift.Position
+	Err error
 }
 
 // Role is a role of the host, under the name by which the host has it.

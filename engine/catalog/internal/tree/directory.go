@@ -39,8 +39,8 @@ type Directory struct {
 	Placeholders sync.Map
 	// MentionsValues has the sources that may have a placeholder or an action of gyrum as its keys.
 	MentionsValues sync.Map
-	// Pending has contents that Read and Sources.Content return in place of those on disk, by file.
-	Pending map[string][]byte
+	// replaced has the contents of Replace, by FileID.
+	replaced map[string][]byte
 }
 
 // Parse reads a YAML file. The result is nil if the file cannot be used.
@@ -67,22 +67,32 @@ func (d *Directory) Read(name string) ([]byte, *document.Report) {
 	return raw, r
 }
 
-// pending returns the pending content of a file, also if the name is a link to it.
+// Replace makes Read and Sources.Content return other contents for some files, and for the links
+// to them. Call it before the first read.
+func (d *Directory) Replace(files map[string][]byte) {
+	d.replaced = map[string][]byte{}
+	for name, content := range files {
+		d.replaced[d.FileID(name)] = content
+	}
+}
+
+// pending returns the content that Replace has set for a file.
 func (d *Directory) pending(name string) (content []byte, isPending bool) {
-	if len(d.Pending) == 0 {
+	if len(d.replaced) == 0 {
 		return nil, false
 	}
+	content, isPending = d.replaced[d.FileID(name)]
+	return content, isPending
+}
+
+// FileID returns a text that is the same for a file and for the links to it.
+func (d *Directory) FileID(name string) string {
 	info, err := d.Root.Stat(name)
 	if err != nil {
-		return nil, false
+		return name
 	}
-	for other, content := range d.Pending {
-		otherInfo, err := d.Root.Stat(other)
-		if err == nil && os.SameFile(info, otherInfo) {
-			return content, true
-		}
-	}
-	return nil, false
+	stat := info.Sys().(*syscall.Stat_t)
+	return fmt.Sprint(stat.Dev, " ", stat.Ino)
 }
 
 var errNotRegular = errors.New("it is not a regular file")
