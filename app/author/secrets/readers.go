@@ -49,8 +49,10 @@ func (v *Vault) FindUsers(c *catalog.Catalog) (kinds map[string]string, wrong []
 		if kinds[name] = Host; plan.IsPool() {
 			kinds[name] = Pool
 		}
-		v.resources = append(v.resources, plan.Resources...)
 		for _, r := range plan.Resources {
+			if len(r.Secrets) > 0 {
+				v.resources = append(v.resources, r)
+			}
 			for _, ref := range r.Secrets {
 				if ref.Provider == "age" {
 					v.Use(ref.Name, kinds[name], name)

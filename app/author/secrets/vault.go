@@ -38,7 +38,7 @@ type Vault struct {
 	identity func() (*Identity, error)
 	// users has the hosts and pools that use each file, without their keys.
 	users map[string][]Recipient
-	// resources are those of all hosts.
+	// resources are those of all hosts that have secrets.
 	resources []drift.Resource
 	pinned    string
 	pending   map[string][]byte
