@@ -61,6 +61,7 @@ func (p *program) adoptDrift(cmd *cobra.Command, o keeping.Options) error {
 	if err != nil {
 		return err
 	}
+	o.OnlyIDs = true
 	if os.Geteuid() != 0 && found.Others > 0 {
 		p.say("only root can read all files and gyrum's records: if an edit is missing, run the same command with sudo")
 	}
@@ -70,7 +71,7 @@ func (p *program) adoptDrift(cmd *cobra.Command, o keeping.Options) error {
 		return err
 	}
 	defer modules.Close()
-	run := &keeping.Run{Options: o, Catalog: p.flags.catalog, Modules: modules, Host: host, Find: find, Out: p.out, Style: p.style(),
+	run := &keeping.Run{Options: o, Catalog: p.flags.catalog, Modules: modules, Host: host, Recheck: find, Out: p.out, Style: p.style(),
 		CheckCommand: p.commandLine("check", host), Secrets: keeping.SecretsOfThisHost()}
 	if p.flags.format.value == formatJSON {
 		run.PrintJSON = p.json

@@ -2,9 +2,12 @@ package catalog
 
 import (
 	"fmt"
+	"sync"
+
 	"gyrum.ai/engine/catalog/internal/expand"
 	"gyrum.ai/engine/catalog/internal/keep"
 	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/manifest/document"
 	"gyrum.ai/internal/record/manualedit"
 	"gyrum.ai/internal/util/words"
 )
@@ -34,26 +37,48 @@ func (c *Catalog) rendering(host string, plan *HostPlan) *keep.Rendering {
 		return compiled.Origins((&lookups{catalog: c, host: plan.record, role: role}).request(settings))
 	}
 
-	r.EachHost = func(visit func(string, []drift.Resource, bool)) {
-		c.Plans(func(name string, p *HostPlan, _ []Finding) {
-			if p == nil {
-				visit(name, nil, false)
-				return
-			}
-			visit(name, p.Resources, true)
-		})
-	}
-	r.RolesOf = func(host string) (names []string, isKnown bool) {
-		roles, _ := c.Effective(host)
-		for _, u := range roles {
-			names = append(names, u.Name)
+	r.Hosts, r.Render = c.hosts, c.renderHosts
+	r.RolesOf = func(name string) (names []string, isKnown bool) {
+		h, _ := c.host(name)
+		if h == nil {
+			return nil, false
 		}
-		return names, roles != nil
+		rec, _ := c.catalog()
+		for _, u := range c.effective(h, rec, &document.Report{}) {
+			names = append(names, u.name)
+		}
+		return names, true
 	}
 
 	r.With = func(files map[string][]byte) (*keep.Rendering, []keep.Mistake) { return c.renderingWith(host, files) }
 	r.Close = func() { c.Close() }
 	return r
+}
+
+// renderHosts implements keep.Rendering.Render.
+func (c *Catalog) renderHosts(names []string, visit func(string, []drift.Resource, bool)) {
+	c.plansOf(names, func(name string, p *HostPlan, _ []Finding) {
+		if p == nil {
+			visit(name, nil, false)
+		} else {
+			visit(name, p.Resources, true)
+		}
+	})
+}
+
+// plansOf is Plans for some hosts, whose names are sorted.
+func (c *Catalog) plansOf(names []string, do func(name string, p *HostPlan, found []Finding)) {
+	rec, _ := c.catalog()
+	var mu sync.Mutex
+	c.eachHost(rec, func(i int, h *host, _ []use, evaluated map[string]*evaluation) {
+		if !has(names, c.hosts[i]) {
+			return
+		}
+		p, found := c.planOf(c.hosts[i], h, rec, evaluated)
+		mu.Lock()
+		defer mu.Unlock()
+		do(c.hosts[i], p, found)
+	})
 }
 
 // renderingWith opens the catalog again with other contents in some files. It returns the errors

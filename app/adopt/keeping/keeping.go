@@ -36,6 +36,8 @@ type Options struct {
 	// Plain takes the edits of Resources as plain text, even if they seem to have a secret.
 	Plain       bool
 	AutoConfirm bool
+	// OnlyIDs makes Find return only which resources are edited, so it need not search for secrets.
+	OnlyIDs bool
 }
 
 // Check returns what is wrong with the options.
@@ -79,6 +81,8 @@ func Find(ctx context.Context, e *engine.Engine, o Options) (*Found, error) {
 	for i, edit := range found.Edits {
 		res, _ := e.Resource(edit.Resource)
 		switch {
+		case o.OnlyIDs:
+			found.Edits[i] = manualedit.Edit{Resource: edit.Resource}
 		case res.Role == schedule.Name:
 			found.Edits[i] = manualedit.Edit{Resource: edit.Resource, Refusal: "gyrum derives it from check_schedule; change that field instead"}
 		case edit.NeedsDiscovery:
@@ -95,13 +99,16 @@ func Find(ctx context.Context, e *engine.Engine, o Options) (*Found, error) {
 			}
 		}
 	}
-	pairCertificates(e, report, found.Edits)
+	if !o.OnlyIDs {
+		pairCertificates(e, report, found.Edits)
+	}
 	found.IsScheduled = slices.ContainsFunc(e.Target().Roles, func(r plan.Role) bool { return r.Name == schedule.Name })
 	if err := updateStatus(e, report); err != nil {
 		found.Unrecorded = err.Error()
 	}
+	isEdited := found.ids()
 	for _, item := range report.Items {
-		if item.Severity != drift.SeverityWarn && !found.has(item.Resource.ID) {
+		if item.Severity != drift.SeverityWarn && !isEdited[item.Resource.ID] {
 			found.Others++
 		}
 	}
@@ -134,8 +141,12 @@ func updateStatus(e *engine.Engine, report *drift.Report) error {
 	return err
 }
 
-func (f *Found) has(id string) bool {
-	return slices.ContainsFunc(f.Edits, func(edit manualedit.Edit) bool { return edit.Resource == id })
+func (f *Found) ids() map[string]bool {
+	ids := map[string]bool{}
+	for _, edit := range f.Edits {
+		ids[edit.Resource] = true
+	}
+	return ids
 }
 
 // Run is one run of the command.
@@ -145,8 +156,8 @@ type Run struct {
 	Catalog string
 	Modules *plugin.Store
 	Host    string
-	// Find checks the host against the catalog as it is at that time.
-	Find func() (*Found, error)
+	// Recheck is Find with OnlyIDs, for the catalog as it is at that time.
+	Recheck func() (*Found, error)
 	// Secrets is where the changed secrets go.
 	Secrets SecretStore
 	// CheckCommand is the command that shows the host's other differences.
@@ -200,13 +211,14 @@ func (r *Run) Do(ctx context.Context, found *Found) error {
 		r.printWritten(outcome)
 
 		// The check also shows the host that the new declarations are in sync, so that it recognizes their next edit.
-		found, err = r.Find()
+		found, err = r.Recheck()
 		if err != nil {
 			return fmt.Errorf("the catalog was written, but the host could not be checked again: %w", err)
 		}
 	}
+	isEdited := found.ids()
 	for _, id := range patch.Kept {
-		if found.has(id) {
+		if isEdited[id] {
 			outcome.Differing = append(outcome.Differing, id)
 		}
 	}

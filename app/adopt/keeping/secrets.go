@@ -60,17 +60,24 @@ var notOfName = lazy.Regexp(`(-\d+)?(\.age)?$|[^\w.-]`)
 
 // nameSecrets gives each changed secret a reference that resembles the earlier one.
 func (r *Run) nameSecrets(c *engine.Catalog, edits []manualedit.Edit) {
+	secrets := map[string]*manualedit.Secret{}
+	for _, edit := range edits {
+		if edit.Secret != nil {
+			secrets[edit.Resource] = edit.Secret
+		}
+	}
+	if len(secrets) == 0 {
+		return
+	}
 	plan, _ := c.Host(r.Host)
 	if plan == nil { // Keep reports the errors
 		return
 	}
 
 	for _, res := range plan.Resources {
-		for _, edit := range edits {
-			if edit.Resource == res.ID && edit.Secret != nil {
-				earlier := path.Base(res.Secrets[edit.Secret.Field].Name)
-				edit.Secret.Ref = r.Secrets.NewRef(notOfName().ReplaceAllString(earlier, ""))
-			}
+		if secret := secrets[res.ID]; secret != nil {
+			earlier := path.Base(res.Secrets[secret.Field].Name)
+			secret.Ref = r.Secrets.NewRef(notOfName().ReplaceAllString(earlier, ""))
 		}
 	}
 }

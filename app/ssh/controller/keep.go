@@ -43,11 +43,12 @@ func (a *Adoption) KeepEdits(c *Controller, o keeping.Options) error {
 	}
 	run.Secrets = c.secretsOfCatalog(r, receiver)
 
-	run.Find = func() (*keeping.Found, error) { return c.findEdits(h, r) }
-	found, err := run.Find()
+	found, err := c.findEdits(h, r)
 	if err != nil {
 		return err
 	}
+	r.OnlyIDs = true
+	run.Recheck = func() (*keeping.Found, error) { return c.findEdits(h, r) }
 	return run.Do(c.ctx, found)
 }
 

@@ -86,6 +86,8 @@ type Request struct {
 	// Edited limits Edits to these resources, unless it is empty. With Plain, their edits count as free of secrets.
 	Edited []string
 	Plain  bool
+	// OnlyIDs asks Edits only for the ids of the edited resources.
+	OnlyIDs bool
 	// Rename accepts a machine whose last apply was for another host.
 	Rename bool
 	// ListLost asks for Reply.Lost.

@@ -84,7 +84,8 @@ func (s *Session) edits(ctx context.Context) error {
 		return err
 	}
 	defer e.Close()
-	found, err := keeping.Find(ctx, e, keeping.Options{Resources: s.Request.Edited, Plain: s.Request.Plain})
+	o := keeping.Options{Resources: s.Request.Edited, Plain: s.Request.Plain, OnlyIDs: s.Request.OnlyIDs}
+	found, err := keeping.Find(ctx, e, o)
 	if err != nil {
 		return err
 	}

@@ -22,16 +22,25 @@ type draft struct {
 	// resources has those of the plan, by id.
 	resources map[string]*drift.Resource
 
-	// These cache the results of declarations, originsOf and outline.
-	hosts    map[string]declarations
+	// hosts has those that have been rendered.
+	hosts map[string]declarations
+
+	// These cache the results of originsOf and outline.
 	origins  map[string]*expand.Origins
 	outlines map[string]outline
 }
 
-func newDraft(plan *Rendering, files map[string][]byte) *draft {
-	d := &draft{plan: plan, files: files, declared: map[string]*manifest.Declared{},
-		atPosition: map[drift.Position]*manifest.Declared{}, origins: map[string]*expand.Origins{}, outlines: map[string]outline{}}
-	d.resources = make(map[string]*drift.Resource, len(plan.Resources))
+func (k *keeper) newDraft(plan *Rendering, files map[string][]byte) *draft {
+	d := &draft{
+		plan:       plan,
+		files:      files,
+		declared:   map[string]*manifest.Declared{},
+		atPosition: map[drift.Position]*manifest.Declared{},
+		resources:  map[string]*drift.Resource{},
+		hosts:      map[string]declarations{k.request.Host: declarationsOf(plan.Resources)},
+		origins:    map[string]*expand.Origins{},
+		outlines:   map[string]outline{},
+	}
 	for i := range plan.Resources {
 		d.resources[plan.Resources[i].ID] = &plan.Resources[i]
 	}

@@ -42,53 +42,78 @@ const (
 	staysInvalid   = "unknown, because it has errors"
 )
 
-// declarations renders every host.
-func (d *draft) declarations() map[string]declarations {
-	if d.hosts != nil {
-		return d.hosts
+func declarationsOf(resources []drift.Resource) declarations {
+	all := make(declarations, len(resources))
+	for i := range resources {
+		all[resources[i].ID] = declarationOf(&resources[i])
 	}
-	d.hosts = map[string]declarations{}
-	d.plan.EachHost(func(name string, resources []drift.Resource, isValid bool) {
-		d.hosts[name] = nil
-		if !isValid {
-			return
-		}
-		all := make(declarations, len(resources))
-		for i := range resources {
-			all[resources[i].ID] = declarationOf(&resources[i])
-		}
-		d.hosts[name] = all
+	return all
+}
+
+// render adds some hosts to those of a draft.
+func (d *draft) render(hosts []string) {
+	missing := slices.DeleteFunc(slices.Clone(hosts), func(host string) bool {
+		_, isRendered := d.hosts[host]
+		return isRendered
 	})
-	return d.hosts
+	if len(missing) == 0 {
+		return
+	}
+	d.plan.Render(missing, func(name string, resources []drift.Resource, isValid bool) {
+		d.hosts[name] = nil
+		if isValid {
+			d.hosts[name] = declarationsOf(resources)
+		}
+	})
 }
 
 // effects returns how the declarations of all hosts differ between two drafts, apart from the edits that the second one renders.
 func (k *keeper) effects(before, after *draft) []manualedit.Effect {
-	var effects []manualedit.Effect
-	was, now := before.declarations(), after.declarations()
-	var changed []string
+	changedRoles := map[string]bool{}
 	for name, content := range after.files {
 		if !bytes.Equal(content, before.files[name]) {
-			changed = append(changed, name)
+			changedRoles[roleOf(name)] = true
 		}
 	}
+	hosts := k.base.Hosts
+	if !k.mayReachAll(before, after) {
+		hosts = slices.DeleteFunc(slices.Clone(hosts), func(host string) bool {
+			return host != k.request.Host && !k.mayHave(host, changedRoles)
+		})
+	}
+	before.render(hosts)
+	after.render(hosts)
 
-	for _, host := range slices.Sorted(maps.Keys(now)) {
-		switch {
-		case was[host] != nil && now[host] == nil:
+	var effects []manualedit.Effect
+	for _, host := range hosts {
+		switch was := before.hosts[host]; {
+		case was != nil && after.hosts[host] == nil:
 			effects = append(effects, manualedit.Effect{Host: host, Change: becomesInvalid})
-		case was[host] == nil && after.mayUse(host)(changed...):
+		case was == nil && k.mayHave(host, changedRoles):
 			effects = append(effects, manualedit.Effect{Host: host, Change: staysInvalid})
-		case was[host] != nil:
-			effects = append(effects, k.effectsOn(host, was[host], after)...)
+		case was != nil:
+			effects = append(effects, k.effectsOn(host, was, after)...)
 		}
 	}
 	return effects
 }
 
+// mayReachAll reports whether a host may differ between two drafts although it has no changed
+// role. It can read the values of the base role on the edited host, and its patterns may match
+// only that host's resources.
+func (k *keeper) mayReachAll(before, after *draft) bool {
+	hasSameID := func(a, b drift.Resource) bool { return a.ID == b.ID }
+	if !slices.EqualFunc(before.plan.Resources, after.plan.Resources, hasSameID) {
+		return true
+	}
+	file, shared := k.base.HostFile, []string{"values", k.base.BaseRole}
+	isChanged := !bytes.Equal(before.files[file], after.files[file])
+	return isChanged && !document.Equal(before.outline(file).root.At(shared), after.outline(file).root.At(shared))
+}
+
 func (k *keeper) effectsOn(host string, was declarations, after *draft) []manualedit.Effect {
 	var effects []manualedit.Effect
-	now := after.declarations()[host]
+	now := after.hosts[host]
 	var changed []string
 	for id, d := range was {
 		if !bytes.Equal(d.view, now[id].view) {
@@ -152,18 +177,24 @@ func changedFields(was, now []byte, except []string) []string {
 	return names
 }
 
-// mayUse returns a function that reports whether one of some files may belong to a role of a host.
-// The host need not be valid.
-func (d *draft) mayUse(host string) func(files ...string) bool {
-	roles, isKnown := d.plan.RolesOf(host)
-	return func(files ...string) bool {
-		return slices.ContainsFunc(files, func(name string) bool {
-			inRoles, isRole := strings.CutPrefix(name, tree.RolesDir+"/")
-			role, _, isSource := strings.Cut(inRoles, "/")
-			if !isSource {
-				role = tree.Stem(role)
-			}
-			return isRole && (!isKnown || slices.Contains(roles, role))
-		})
+// roleOf returns the role to which a file of the catalog belongs, or "".
+func roleOf(file string) string {
+	inRoles, isRole := strings.CutPrefix(file, tree.RolesDir+"/")
+	if !isRole {
+		return ""
 	}
+	role, _, isSource := strings.Cut(inRoles, "/")
+	if isSource {
+		return role
+	}
+	return tree.Stem(role)
+}
+
+// mayHave reports whether a host, which need not be valid, may have one of some roles.
+func (k *keeper) mayHave(host string, roles map[string]bool) bool {
+	own, isKnown := k.base.RolesOf(host)
+	if !isKnown {
+		own = slices.Collect(maps.Keys(roles))
+	}
+	return slices.ContainsFunc(own, func(role string) bool { return role != "" && roles[role] })
 }

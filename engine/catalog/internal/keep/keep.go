@@ -20,8 +20,9 @@ import (
 // rendered. It writes nothing. An edit is kept only if the patched catalog renders exactly what the
 // host has. Any other edit is refused, and leaves no trace in the patch.
 func Patch(plan *Rendering, q manualedit.Request) (*manualedit.Patch, error) {
-	first := newDraft(plan, map[string][]byte{})
-	k := &keeper{request: q, base: plan, now: first, edits: map[string]manualedit.Edit{}, fileIDs: map[string]string{}}
+	k := &keeper{request: q, base: plan, edits: map[string]manualedit.Edit{}, fileIDs: map[string]string{}}
+	first := k.newDraft(plan, map[string][]byte{})
+	k.now = first
 	defer func() { k.release(k.now) }()
 
 	patch := &manualedit.Patch{Host: q.Host, Kept: []string{}, Refused: []manualedit.Refusal{}, Effects: []manualedit.Effect{}, Files: []manualedit.File{}}

@@ -24,9 +24,11 @@ type Rendering struct {
 	// Origins traces a role of the host. It returns nil if the role has no values.
 	Origins func(role string) *expand.Origins
 
-	// EachHost renders all hosts of the catalog. RolesOf returns the names of the roles of one.
-	EachHost func(visit func(name string, resources []drift.Resource, isValid bool))
-	RolesOf  func(host string) (roles []string, isKnown bool)
+	// Hosts has the sorted names of all hosts, and Render renders some of them, in any order.
+	Hosts  []string
+	Render func(hosts []string, visit func(name string, resources []drift.Resource, isValid bool))
+	// RolesOf returns the names of the roles of a host, even if they have errors.
+	RolesOf func(host string) (roles []string, isKnown bool)
 
 	// With renders the same host with other contents in some files. Close releases its result.
 	With  func(files map[string][]byte) (*Rendering, []Mistake)

@@ -147,7 +147,7 @@ func (r *round) draft() *draft {
 	}
 	plan, mistakes := r.base.With(files)
 	if plan != nil {
-		return newDraft(plan, files)
+		return r.newDraft(plan, files)
 	}
 
 	outlines := map[string]outline{}
@@ -260,7 +260,7 @@ func (r *round) checkEffects(next *draft) {
 		if effect.Change != becomesInvalid {
 			continue
 		}
-		for _, t := range r.blame(r.reaching(effect.Host, next)) {
+		for _, t := range r.blame(r.reaching(effect.Host)) {
 			if !t.isSettled {
 				t.refuse("the catalog would be invalid for the host " + effect.Host)
 			}
@@ -275,7 +275,7 @@ func (r *round) checkEffects(next *draft) {
 	isShared := map[*trial]bool{}
 	for _, effect := range effects {
 		forbids := func(t *trial) bool { return !r.allows(t, effect) }
-		suspects := r.suspects(effect, next)
+		suspects := r.suspects(effect)
 		if effect.Change != staysInvalid && slices.ContainsFunc(suspects, forbids) {
 			suspects = r.blame(suspects)
 		}
@@ -305,22 +305,24 @@ func (r *round) allows(t *trial, effect manualedit.Effect) bool {
 }
 
 // reaching returns the writers that change a role which a host may have.
-func (r *round) reaching(host string, next *draft) []*trial {
-	mayUse := next.mayUse(host)
-	return slices.DeleteFunc(slices.Clone(r.writers), func(t *trial) bool { return !mayUse(t.files()...) })
+func (r *round) reaching(host string) []*trial {
+	roles, isKnown := r.base.RolesOf(host)
+	return slices.DeleteFunc(slices.Clone(r.writers), func(t *trial) bool {
+		return !t.changesRole() || isKnown && !slices.Contains(roles, t.declared.Role)
+	})
 }
 
 // suspects returns the writers that may have caused an effect. That is all of them, unless the
 // changes that reach the resource can explain each field that differs.
-func (r *round) suspects(effect manualedit.Effect, next *draft) []*trial {
+func (r *round) suspects(effect manualedit.Effect) []*trial {
 	if effect.Change == staysInvalid {
-		return r.reaching(effect.Host, next)
+		return r.reaching(effect.Host)
 	}
 	if effect.Change == added || effect.Change == removed {
 		return r.writers
 	}
 
-	causes := r.causes(effect.Host, effect.Resource, r.now.declarations()[effect.Host][effect.Resource])
+	causes := r.causes(effect.Host, effect.Resource, r.now.hosts[effect.Host][effect.Resource])
 	for field := range strings.SplitSeq(effect.Change, ", ") {
 		explains := func(t *trial) bool {
 			return slices.Contains(fieldsOf(t.edit), field) || slices.Contains(t.files(), r.base.HostFile)
