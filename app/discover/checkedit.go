@@ -2,6 +2,7 @@ package discover
 
 import (
 	"cmp"
+	"context"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/manifest/declares"
 	"gyrum.ai/internal/record/manualedit"
+	"gyrum.ai/internal/system/inventory"
 	"gyrum.ai/internal/util/lazy"
 )
 
@@ -19,6 +21,22 @@ type editedText struct {
 	// field is empty for the content of a file.
 	field            string
 	declared, edited string
+}
+
+// ReadForEdits returns a machine with only what CheckEdit and DoubtsAbout need: the files of its
+// packages, its accounts and its containers.
+func ReadForEdits(ctx context.Context, h Host) (*Machine, error) {
+	m := &Machine{
+		host:      h.withForeignMounts().withReserved(),
+		installed: readInstallation(h),
+		originals: map[string]original{},
+	}
+	if err := m.readPackages(); err != nil {
+		return nil, err
+	}
+	m.readScripts()
+	m.facts = h.Reader().Read(ctx, inventory.Accounts, inventory.Containers)
+	return m, nil
 }
 
 // CheckEdit returns an error if the new lines of a manual edit may have a secret, by the test that adopt applies to a file. The error has

@@ -1,6 +1,7 @@
 package catalog_test
 
 import (
+	"fmt"
 	"maps"
 	"os"
 	"os/exec"
@@ -160,5 +161,23 @@ func TestAPinGoesToTheGroupThatSelectsIt(t *testing.T) {
 		if plan == nil || !strings.Contains(string(plan.Manifests()[1].YAML), strings.Fields(string(out))[i]) {
 			t.Errorf("%s does not get its commit: %v", host, found)
 		}
+	}
+}
+
+func TestPinGrowsLikeTheCatalog(t *testing.T) {
+	allocations := func(size int) float64 {
+		files := map[string]string{}
+		for i := range size {
+			files[fmt.Sprintf("hosts/h%d.yaml", i)] = fmt.Sprintf("name: h%d\nroles: [r%[1]d]\n", i)
+			files[fmt.Sprintf("host-roles/r%d.yaml", i)] = fmt.Sprintf("role: r%d\nversion: 1\nvalues: {}\nresources: []\n", i)
+		}
+		opened := fixture.Open(t, fixture.NewCatalog(t, files))
+		return testing.AllocsPerRun(1, func() {
+			_, err := opened.Pin(t.Context(), catalog.PinOptions{Check: true})
+			must(t, err)
+		})
+	}
+	if few, many := allocations(10), allocations(100); many > 11*few {
+		t.Errorf("ten times the roles and hosts take %.1f times the allocations", many/few)
 	}
 }

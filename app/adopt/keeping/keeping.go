@@ -73,11 +73,14 @@ func Find(ctx context.Context, e *engine.Engine, o Options) (*Found, error) {
 		return nil, err
 	}
 	found := &Found{Edits: e.ManualEdits(ctx, report, o.Resources, o.Plain), Doubts: map[string]string{}}
-	machine := sync.OnceValues(func() (*discover.Machine, error) {
-		host := hostscan.ThisHost()
-		host.Docker = e.Judge().Containers().Docker
-		return discover.Read(ctx, host)
-	})
+	once := func(read func(context.Context, discover.Host) (*discover.Machine, error)) func() (*discover.Machine, error) {
+		return sync.OnceValues(func() (*discover.Machine, error) {
+			host := hostscan.ThisHost()
+			host.Docker = e.Judge().Containers().Docker
+			return read(ctx, host)
+		})
+	}
+	host, machine, wholeMachine := hostscan.ThisHost(), once(discover.ReadForEdits), once(discover.Read)
 	for i, edit := range found.Edits {
 		res, _ := e.Resource(edit.Resource)
 		switch {
@@ -86,14 +89,14 @@ func Find(ctx context.Context, e *engine.Engine, o Options) (*Found, error) {
 		case res.Role == schedule.Name:
 			found.Edits[i] = manualedit.Edit{Resource: edit.Resource, Refusal: "gyrum derives it from check_schedule; change that field instead"}
 		case edit.NeedsDiscovery:
-			found.Edits[i] = discoverEdit(machine, res, edit)
+			found.Edits[i] = discoverEdit(wholeMachine, res, edit)
 		case o.Plain:
-			found.Doubts[res.ID], err = hostscan.ThisHost().DoubtsAbout(res, edit, machine)
+			found.Doubts[res.ID], err = host.DoubtsAbout(res, edit, machine)
 			if err != nil {
 				return nil, err
 			}
 		default:
-			err := hostscan.ThisHost().CheckEdit(res, edit, machine)
+			err := host.CheckEdit(res, edit, machine)
 			if err != nil {
 				found.Edits[i] = manualedit.Edit{Resource: edit.Resource, Refusal: err.Error()}
 			}

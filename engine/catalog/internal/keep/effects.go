@@ -71,7 +71,7 @@ func (d *draft) render(hosts []string) {
 func (k *keeper) effects(before, after *draft) []manualedit.Effect {
 	changedRoles := map[string]bool{}
 	for name, content := range after.files {
-		if !bytes.Equal(content, before.files[name]) {
+		if old, wasChanged := before.files[name]; !wasChanged || !bytes.Equal(content, old) {
 			changedRoles[roleOf(name)] = true
 		}
 	}

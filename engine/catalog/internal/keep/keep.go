@@ -20,7 +20,8 @@ import (
 // rendered. It writes nothing. An edit is kept only if the patched catalog renders exactly what the
 // host has. Any other edit is refused, and leaves no trace in the patch.
 func Patch(plan *Rendering, q manualedit.Request) (*manualedit.Patch, error) {
-	k := &keeper{request: q, base: plan, edits: map[string]manualedit.Edit{}, fileIDs: map[string]string{}}
+	k := &keeper{request: q, base: plan, edits: map[string]manualedit.Edit{},
+		assignments: map[string]assignment{}, fileIDs: map[string]string{}}
 	first := k.newDraft(plan, map[string][]byte{})
 	k.now = first
 	defer func() { k.release(k.now) }()
@@ -71,6 +72,8 @@ type keeper struct {
 	edits map[string]manualedit.Edit
 	kept  []manualedit.Edit
 	now   *draft
+	// assignments has the values that the kept edits have set, by their quoted paths.
+	assignments map[string]assignment
 	// changedRoles are the roles whose files differ in now.
 	changedRoles []string
 	// fileIDs caches the results of Directory.FileID.

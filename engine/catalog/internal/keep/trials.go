@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"gyrum.ai/engine/catalog/internal/manifest"
+	"gyrum.ai/internal/manifest/document"
 	"gyrum.ai/internal/record/manualedit"
 )
 
@@ -41,8 +42,12 @@ func (k *keeper) settle(trials []*trial) {
 	for {
 		var ready []*trial
 		for _, t := range trials {
-			if isOpen(t) && !slices.ContainsFunc(t.after, isOpen) {
-				t.prepare(k.now)
+			if t.isSettled || slices.ContainsFunc(t.after, isOpen) {
+				continue
+			}
+			t.prepare(k.now)
+			k.dropContradictions(t)
+			if isOpen(t) {
 				ready = append(ready, t)
 			}
 		}
@@ -51,6 +56,46 @@ func (k *keeper) settle(trials []*trial) {
 		}
 		k.newRound(ready).run()
 	}
+}
+
+// assignment is a value in the host's record, with the resource whose kept edit has set it.
+type assignment struct {
+	value    *document.Node
+	resource string
+}
+
+// noteAssignments records the values that a kept attempt has set. It leaves out an attempt that
+// changes a list, because the entries of that can move.
+func (k *keeper) noteAssignments(t *trial) {
+	if slices.ContainsFunc(t.changes(), func(change fileChange) bool { return change.ifMissing }) {
+		return
+	}
+	for _, change := range t.changes() {
+		key := fmt.Sprintf("%q", change.path)
+		if _, isSet := k.assignments[key]; change.file == k.base.HostFile && !isSet {
+			k.assignments[key] = assignment{change.value, t.edit.Resource}
+		}
+	}
+}
+
+// dropContradictions fails the first attempts of a trial as long as they would change a value that
+// a kept edit has set. Several such attempts cannot be tried together.
+func (k *keeper) dropContradictions(t *trial) {
+	for _, change := range t.changes() {
+		set, isSet := k.assignments[fmt.Sprintf("%q", change.path)]
+		if !isSet || change.file != k.base.HostFile || document.Equal(set.value, change.value) {
+			continue
+		}
+		t.fail(contradiction(set.resource))
+		if !t.isSettled {
+			k.dropContradictions(t)
+		}
+		return
+	}
+}
+
+func contradiction(resource string) error {
+	return fmt.Errorf("it contradicts the edit of %s", resource)
 }
 
 // prepare makes the attempts for a draft. An edit for which none can be made gets one without
@@ -74,12 +119,9 @@ func (t *trial) prepare(d *draft) {
 // changes returns the present attempt.
 func (t *trial) changes() []fileChange { return t.attempts[0] }
 
-// files returns the files that the present attempt changes.
-func (t *trial) files() (names []string) {
-	for _, change := range t.changes() {
-		names = append(names, change.file)
-	}
-	return names
+// changesRecord reports whether the present attempt changes the host's record.
+func (t *trial) changesRecord() bool {
+	return slices.ContainsFunc(t.changes(), func(change fileChange) bool { return change.file == t.basis.plan.HostFile })
 }
 
 // changesRole reports whether the present attempt changes more than the host's record.
