@@ -1,6 +1,6 @@
 package main
 
-import "strings"
+import "regexp"
 
 // command is one row of the set commands. Its scripts run in the catalog, and can call the functions of stages.go.
 type command struct {
@@ -20,9 +20,12 @@ type command struct {
 	isTooMuchForRelease bool
 }
 
-// String returns the row's name, which has the command line without the parts that all rows need.
+// omitted matches the parts of a command line that a row's name does without.
+var omitted = regexp.MustCompile(`^gyrum | --auto-confirm| --yes| --soak 0s| (host:)?h0| \$\(.*\)|\$| <.*`)
+
+// String returns the row's name.
 func (c command) String() string {
-	name := strings.NewReplacer("gyrum ", "", " --auto-confirm", "", " --yes", "", " h0", "", "$", "").Replace(c.run)
+	name := omitted.ReplaceAllString(c.run, "")
 	if c.note != "" {
 		name += ": " + c.note
 	}
@@ -173,22 +176,22 @@ var sshCommands = []command{
 }
 
 var hubCommands = []command{
-	{run: "gyrum fleet status"},
+	{run: "gyrum fleet status", exit: 1}, // the other hosts have not joined,
 	{run: "gyrum fleet rollouts"},
 	{run: "gyrum fleet open"},
 	{run: "gyrum fleet invite h1"},
 	{run: "gyrum agent status", isOnHost: true},
 	{run: "gyrum fleet check h0"},
 	{run: "gyrum fleet publish", desk: "add_file; commit"},
-	{run: "gyrum fleet plan", desk: "publish_change", exit: 2},
-	{run: "gyrum fleet plan --against .", desk: "change_files", exit: 2},
-	{run: "gyrum fleet approve --yes --soak 0s --wait", desk: "publish_change", verify: "has second 1"},
+	{run: "gyrum fleet plan host:h0", desk: "publish_change", exit: 2},
+	{run: "gyrum fleet plan host:h0 --against .", desk: "change_files", exit: 2},
+	{run: "gyrum fleet approve host:h0 --yes --soak 0s --wait", desk: "publish_change", verify: "has second 1"},
 	{run: "gyrum fleet undo $(cat ~/ID) --yes --soak 0s --wait",
 		desk: "publish_change; roll_out; gyrum fleet rollouts | awk 'NR == 2 { print $1 }' >~/ID", verify: "has second 0"},
-	{run: "gyrum fleet stop", desk: "publish_change; gyrum fleet approve --yes; await '1 in sync'"},
+	{run: "gyrum fleet stop", desk: "publish_change; gyrum fleet approve host:h0 --yes; await '1 in sync'"},
 	{run: "gyrum fleet promote --force", desk: "publish_change --to host:h0"},
 	{run: "gyrum fleet cosign --yes", desk: "sed -n 's/^root /second /p' signers >>signers"},
-	{run: "gyrum fleet patch --yes --soak 0s --wait", host: "outdate_package", verify: "is_patched"},
+	{run: "gyrum fleet patch host:h0 --yes --soak 0s --wait", host: "outdate_package", verify: "is_patched"},
 	{run: "gyrum fleet remove h0", desk: "true"},
 	{run: "gyrum ssh join h0 --replace", host: "leave_hub", verify: "systemctl is-active gyrum-agent"},
 	{run: "gyrum join $(cat invitation)", isOnHost: true, host: "leave_hub",

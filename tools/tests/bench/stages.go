@@ -16,7 +16,11 @@ const functions = `
 export EDITOR='sed -i s/^/x/'
 STATE='/etc/many /etc/gyrum /etc/gyrum-hub /var/lib/gyrum /var/lib/gyrum-hub /var/cache/gyrum'
 save() { rm -rf /var/tmp/saved; mkdir -p /var/tmp/saved $STATE; env -C / cp -a --parents $STATE /var/tmp/saved; }
-restore() { for dir in $STATE; do find $dir -mindepth 1 -delete; cp -a /var/tmp/saved$dir/. $dir; done; sync -f /c; }
+restore() {
+	mkdir -p $STATE; find $STATE -mindepth 1 -delete
+	for dir in $STATE; do cp -a /var/tmp/saved$dir/. $dir; done
+	sync -f /c
+}
 commit() { git add -A; git commit -q --allow-empty -m change; }
 save_catalog() { commit; git tag -f saved; }
 restore_catalog() { git reset -q --hard saved; git clean -qffdx; }
