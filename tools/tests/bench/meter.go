@@ -22,10 +22,11 @@ type meter struct {
 // samplingPeriod is how often the memory is read. The kernel keeps each process's peak until it ends.
 const samplingPeriod = 40 * time.Millisecond
 
-// startMeter starts a measurement, which includes the services' memory only if withMemory is set.
-func startMeter(s *site, withMemory bool) *meter {
+// startMeter starts a measurement. Only that of a remote command includes the services' memory.
+func startMeter(s *site, isRemote bool) *meter {
 	m := &meter{site: s, done: make(chan struct{}), peak: make(chan int64)}
-	if withMemory {
+	if isRemote {
+		s.awaitQuiet()
 		for _, process := range s.processes() {
 			_ = os.WriteFile(process+"/clear_refs", []byte("5"), 0) // resets the peak, unless the process has ended
 		}
@@ -40,7 +41,7 @@ func startMeter(s *site, withMemory bool) *meter {
 				m.peak <- peak
 				return
 			case <-time.After(samplingPeriod):
-				if withMemory {
+				if isRemote {
 					peak = max(peak, s.largestProcess())
 				}
 			}
@@ -71,6 +72,18 @@ func (s *site) counters() (figure, error) {
 	toHost := read(s.desk.Root()+interfaces+"eth0/statistics/tx_bytes", "")
 	withHub := read(s.desk.Root()+interfaces+"lo/statistics/tx_bytes", "")
 	return figure{Computing: time.Duration(microseconds) * time.Microsecond, Sent: toHost + withHub}, errors.Join(errs...)
+}
+
+// awaitQuiet waits for up to half a minute until the services have finished their earlier work, such as a check.
+func (s *site) awaitQuiet() {
+	const period, idle = 100 * time.Millisecond, 3 * time.Millisecond
+	for range 300 {
+		before, _ := s.counters() // the measurement gets the same error
+		time.Sleep(period)
+		if after, _ := s.counters(); after.Computing-before.Computing < idle {
+			return
+		}
+	}
 }
 
 // processes returns the directories of both machines' processes.
