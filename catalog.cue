@@ -16,6 +16,8 @@ import (
 )
 
 gyrum.#Files & {
+	// ci/check sets this tag once gyrum has judged the values.
+	#validated: _ @tag(gyrum_validated,type=bool)
 	// Both folders by one pattern, so that a catalog may have only one of them; other endings too, so that they are refused.
 	files: _ @embed(glob="host[^_]*/*.[yY]*[lL]",type=yaml)
 	// A role in CUE stands beside the others as a role without resources.

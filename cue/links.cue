@@ -21,6 +21,8 @@ import (
 	catalog: _
 	// The roles in CUE, by the paths that they would have in YAML. What they declare is not known here.
 	cue: [string]: true
+	// Whether gyrum has validated the catalog. The rule values, which needs most of the memory, is skipped then.
+	#validated: *false | bool
 
 	host: {
 		for f, v in files if f =~ "^hosts/" if v.name != _|_ {(f): #judgedHost & v}
@@ -133,7 +135,7 @@ import (
 	}}}
 
 	// The values that hosts and groups set for YAML roles.
-	if len([for f, v in files if v.values != _|_ {f}]) > 0 || catalog.groups != _|_ {
+	if !#validated if len([for f, v in files if v.values != _|_ {f}]) > 0 || catalog.groups != _|_ {
 		values: (#catalogValues & {#files: files, #catalog: catalog, #cue: cue, #carries: carries}).wrong
 	}
 

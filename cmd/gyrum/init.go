@@ -45,7 +45,8 @@ With --update, init replaces gyrum's definitions and schemas in DIR with those o
 and adds files that cue needs. If one of them was changed by hand, init changes nothing and
 lists the changed files. It also generates the definitions of the catalog's custom types
 again. The schemas include the values and constraints of the catalog's YAML
-roles, so run it again after you change those.`,
+roles, so run it again after you change those. It replaces ci/check only if that is still
+as gyrum 0.11.0 wrote it.`,
 		Example: `  gyrum init catalog
   gyrum init catalog --host web-1
   gyrum init --update`,

@@ -85,6 +85,33 @@ func TestUpdateReplacesWhatAnOlderGyrumWrote(t *testing.T) {
 	}
 }
 
+func TestUpdateReplacesOnlyAnUneditedCheckScript(t *testing.T) {
+	present, err := embedded.ReadFile("files/" + checkScript)
+	if err != nil {
+		t.Fatal(err)
+	}
+	earlier, err := os.ReadFile("testdata/check-0.11.0")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	edited := string(earlier) + "make docs\n"
+	for before, want := range map[string]string{string(earlier): string(present), edited: edited} {
+		dir := older(t)
+		put(t, dir, checkScript, before)
+		if _, err := Update(dir, "1.0", nil); err != nil {
+			t.Fatal(err)
+		}
+
+		if got, _ := os.ReadFile(filepath.Join(dir, checkScript)); string(got) != want {
+			t.Errorf("the script is\n%s", got)
+		}
+		if info, err := os.Stat(filepath.Join(dir, checkScript)); err != nil || info.Mode()&0o100 == 0 {
+			t.Errorf("the script is not executable: %v", err)
+		}
+	}
+}
+
 func TestUpdateTouchesNothingWhereSomebodyWorked(t *testing.T) {
 	dir := older(t)
 	put(t, dir, definitionsDir+"/gone.cue", "package gyrum // mine\n")

@@ -20,6 +20,13 @@ import (
 // recordFile lists the files in a catalog that come from gyrum, with their digests.
 const recordFile = "cue.mod/pkg/gyrum.ai/vendored.json"
 
+// checkScript belongs to the catalog, so Update replaces it only if it has the digest
+// earlierCheckScript, with which 0.11.0 wrote it.
+const (
+	checkScript        = "ci/check"
+	earlierCheckScript = "sha256:682126e3a12f70f49a5085fb9473a1cd67b832515a6746c548cf558194cee684"
+)
+
 // ErrEdited is returned if files that come from gyrum were changed by hand.
 var ErrEdited = errors.New("files from gyrum were changed by hand")
 
@@ -151,8 +158,14 @@ func Update(dir, version string, generate func() (map[string]string, error)) (*R
 		}
 		result.Written = append(result.Written, moduleCUE)
 	}
+	if script, _ := read(root, checkScript); canonical.Digest(script) == earlierCheckScript { // it may be missing
+		if want[checkScript], err = embedded.ReadFile("files/" + checkScript); err != nil {
+			return nil, err
+		}
+		result.Written = append(result.Written, checkScript)
+	}
 	for _, p := range result.Written {
-		if err := write(root, File{Path: p, Data: want[p]}); err != nil {
+		if err := write(root, File{Path: p, Data: want[p], Executable: p == checkScript}); err != nil {
 			return result, err
 		}
 	}

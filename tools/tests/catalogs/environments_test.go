@@ -95,6 +95,33 @@ func TestCUEJudgesTheNarrowerGroup(t *testing.T) {
 	}
 }
 
+func TestTheCheckForCILeavesOnlyValuesToGyrum(t *testing.T) {
+	dir := environments(t)
+	rules := filepath.Join(dir, "rules.cue")
+	addRule := func(rule string) {
+		if err := os.WriteFile(rules, []byte("package catalog\n"+rule+"\n"), 0o644); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	// This rule fails if the field values exists, which shows whether cue has judged them.
+	addRule(`values?: error("the values were judged")`)
+	must(t, dir, "sh", "ci/check")
+	if r := command(t, dir, nil, cue, "vet", "-c", "."); !strings.Contains(r.out, "the values were judged") {
+		t.Errorf("plain cue vet: exit code %d\n%s", r.code, r.out)
+	}
+
+	addRule(`files: [=~"^hosts/"]: name: =~"^team-"`)
+	if r := command(t, dir, nil, "sh", "ci/check"); r.code != 1 || !strings.Contains(r.out, "^team-") {
+		t.Errorf("a rule of the team: exit code %d\n%s", r.code, r.out)
+	}
+
+	// The catalog.cue of 0.11.0 lacks the tag.
+	addRule("")
+	edit(t, filepath.Join(dir, "catalog.cue"), "#validated: _ @tag(gyrum_validated,type=bool)", "")
+	must(t, dir, "sh", "ci/check")
+}
+
 // The conversion compares the manifests of all hosts, so these roles read the same values in CUE.
 func TestTheCheckForCIAcceptsRolesInCUE(t *testing.T) {
 	dir := environments(t)
