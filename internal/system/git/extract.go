@@ -1,7 +1,6 @@
 package git
 
 import (
-	"errors"
 	"os"
 	"path"
 	"path/filepath"
@@ -10,8 +9,8 @@ import (
 
 // Entry is a file, symlink or submodule of a commit.
 type Entry struct {
-	Name, ID  string
-	Submodule bool
+	Name, ID        string
+	Link, Submodule bool
 }
 
 // Tree lists what a commit has at and below the names, or everything if there are none.
@@ -21,7 +20,7 @@ func (c Checkout) Tree(commit string, names ...string) ([]Entry, error) {
 	for line := range strings.SplitSeq(string(listed), "\x00") {
 		object, name, _ := strings.Cut(line, "\t")
 		if fields := strings.Fields(object); len(fields) == 3 && filepath.IsLocal(name) && path.Clean(name) != "." {
-			entries = append(entries, Entry{Name: name, ID: fields[2], Submodule: fields[1] == "commit"})
+			entries = append(entries, Entry{Name: name, ID: fields[2], Link: fields[0] == "120000", Submodule: fields[1] == "commit"})
 		}
 	}
 	return entries, err
@@ -34,22 +33,30 @@ func (c Checkout) Submodule(name string) (Checkout, bool) {
 	return c, err == nil
 }
 
-// Extract writes files and directories of a commit into a directory, as a checkout would: with converted line endings, filters and
+// Extract writes files and directories of a commit into an empty directory, as a checkout would: with converted line endings, filters and
 // initialized submodules, and regardless of the export attributes. It leaves out names that the commit does not have.
 func (c Checkout) Extract(commit, into string, names ...string) error {
+	entries, err := c.Tree(commit, names...)
+	if err != nil {
+		return err
+	}
+	return c.ExtractEntries(commit, into, entries)
+}
+
+// ExtractEntries is like Extract for some of the entries that Tree has returned.
+func (c Checkout) ExtractEntries(commit, into string, entries []Entry) error {
 	root, err := os.OpenRoot(into)
 	if err != nil {
 		return err
 	}
 	defer root.Close()
-	return c.extract(commit, root, "", names...)
+	return c.extract(commit, root, "", entries)
 }
 
 // extract writes into the directory below of root.
-func (c Checkout) extract(commit string, root *os.Root, below string, names ...string) error {
-	entries, err := c.Tree(commit, names...)
-	if err != nil || len(entries) == 0 {
-		return err
+func (c Checkout) extract(commit string, root *os.Root, below string, entries []Entry) error {
+	if len(entries) == 0 {
+		return nil
 	}
 	scratch, err := os.MkdirTemp(root.Name(), ".checkout-")
 	if err != nil {
@@ -60,17 +67,36 @@ func (c Checkout) extract(commit string, root *os.Root, below string, names ...s
 	if err != nil {
 		return err
 	}
+
+	moved := map[string]bool{}
 	for _, e := range entries {
-		to := path.Join(below, e.Name)
-		err := errors.Join(root.MkdirAll(path.Dir(to), 0o700), root.Rename(path.Join(filepath.Base(scratch), dir, e.Name), to))
-		if sub, initialized := c.Submodule(e.Name); err == nil && e.Submodule && initialized {
-			err = sub.extract(e.ID, root, to)
+		if top, _, _ := strings.Cut(e.Name, "/"); !moved[top] {
+			moved[top] = true
+			if err := root.Rename(path.Join(filepath.Base(scratch), dir, top), path.Join(below, top)); err != nil {
+				return err
+			}
 		}
-		if err != nil {
-			return err
+		if e.Submodule {
+			if err := c.extractSubmodule(e, root, below); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
+}
+
+// extractSubmodule fills the empty directory of a submodule, if that is initialized.
+func (c Checkout) extractSubmodule(e Entry, root *os.Root, below string) error {
+	sub, initialized := c.Submodule(e.Name)
+	if !initialized {
+		return nil
+	}
+
+	entries, err := sub.Tree(e.ID)
+	if err != nil {
+		return err
+	}
+	return sub.extract(e.ID, root, path.Join(below, e.Name), entries)
 }
 
 // checkOut writes entries to a work tree in scratch, with an index of its own. It returns the directory in scratch that corresponds to c.Dir.
