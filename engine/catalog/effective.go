@@ -207,11 +207,8 @@ func (c *Catalog) MissingRoles(name string) []string {
 	if h == nil {
 		return nil
 	}
-	rec, _ := c.catalog()
-	var carried, missing []string
-	for _, u := range c.effective(h, rec, &document.Report{}) {
-		carried = append(carried, u.name)
-	}
+	carried := c.RolesOf(name)
+	var missing []string
 	off := document.Texts(h.deactivate)
 	for i := 0; i < len(carried); i++ {
 		ro, _ := c.role(carried[i])

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"maps"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -23,7 +22,7 @@ type ignoreRule struct {
 	file    string
 	where   group
 	node    *document.Node
-	pattern *regexp.Regexp // nil for an id
+	pattern *manifest.Glob // nil for an id
 }
 
 // readIgnore reads the rules for resources that gyrum leaves alone for some time.
@@ -125,40 +124,59 @@ func (c *Catalog) Expired(now time.Time) map[drift.Position]string {
 	return over
 }
 
-// Idle returns the places of the rules in ignore that probably have a typing error, with their resources: they concern nothing on any host, but
-// something similar is declared. A rule also concerns what lies in a declared folder. Other rules can keep gyrum cleanup from removing what was
-// declared once. Idle returns none if a host has mistakes, because nobody knows its resources then.
-func (c *Catalog) Idle() map[drift.Position]string {
+// IdleRules finds the rules in ignore that probably have a typing error: they concern nothing on
+// any host, but something similar is declared. A rule also concerns what lies in a declared folder.
+// Other rules can keep gyrum cleanup from removing what was declared once.
+type IdleRules struct {
+	catalog *Catalog
+	// left has the rules that concern no host so far.
+	left []ignoreRule
+	// names has the names of the declared resources, by their types.
+	names map[string]map[string]bool
+}
+
+// IdleRules returns the search for idle rules, which has seen no host yet. It is nil if the
+// catalog has no rules.
+func (c *Catalog) IdleRules() *IdleRules {
 	rec, _ := c.catalog()
+	if len(rec.ignore) == 0 {
+		return nil
+	}
+	return &IdleRules{catalog: c, left: slices.Clone(rec.ignore), names: map[string]map[string]bool{}}
+}
+
+// Note takes the plan of a host. If that is nil, no rule is idle, because nobody knows the host's
+// resources.
+func (s *IdleRules) Note(p *HostPlan) {
+	s.left = slices.DeleteFunc(s.left, func(rule ignoreRule) bool {
+		return p == nil || p.selectedBy(&rule.where) && slices.ContainsFunc(p.Resources, rule.concerns)
+	})
+	if len(s.left) == 0 {
+		return
+	}
+
+	for i := range p.Resources {
+		res := &p.Resources[i]
+		if s.names[res.Type] == nil {
+			s.names[res.Type] = map[string]bool{}
+		}
+		s.names[res.Type][strings.TrimPrefix(res.ID, res.Type+":")] = true
+	}
+}
+
+// Found returns the places of the idle rules with their resources, once all hosts are noted.
+func (s *IdleRules) Found() map[drift.Position]string {
+	if s == nil || len(s.names) == 0 {
+		return nil
+	}
+
 	idle := map[drift.Position]string{}
-	for _, rule := range rec.ignore {
-		idle[rule.at()] = rule.Resource
+	for _, rule := range s.left {
+		typ, name, _ := strings.Cut(rule.Resource, ":")
+		if s.catalog.loader.Type(typ) == nil || suggest.Nearest(name, slices.Collect(maps.Keys(s.names[typ]))) != "" {
+			idle[rule.at()] = rule.Resource
+		}
 	}
-	if len(idle) == 0 {
-		return idle
-	}
-	names := map[string]map[string]bool{} // of the declared resources, by their types
-	c.Plans(func(_ string, p *HostPlan, _ []Finding) {
-		if p == nil {
-			clear(idle)
-			return
-		}
-		for _, res := range p.Resources {
-			if names[res.Type] == nil {
-				names[res.Type] = map[string]bool{}
-			}
-			names[res.Type][strings.TrimPrefix(res.ID, res.Type+":")] = true
-		}
-		for _, rule := range rec.ignore {
-			if p.selectedBy(&rule.where) && slices.ContainsFunc(p.Resources, rule.concerns) {
-				delete(idle, rule.at())
-			}
-		}
-	})
-	maps.DeleteFunc(idle, func(_ drift.Position, id string) bool {
-		typ, name, _ := strings.Cut(id, ":")
-		return len(names) == 0 || c.loader.Type(typ) != nil && suggest.Nearest(name, slices.Collect(maps.Keys(names[typ]))) == ""
-	})
 	return idle
 }
 

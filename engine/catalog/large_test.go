@@ -170,3 +170,21 @@ func processorTime(b *testing.B) time.Duration {
 	}
 	return time.Duration(used.Utime.Nano() + used.Stime.Nano())
 }
+
+func TestASourceIsReadOnceForAllHosts(t *testing.T) {
+	c := fixture.Open(t, fixture.NewCatalog(t, map[string]string{
+		"hosts/a.yaml":         "name: a\nroles: [r]\nvalues: {r: {to: /a}}\n",
+		"hosts/b.yaml":         "name: b\nroles: [r]\nvalues: {r: {to: /b}}\n",
+		"host-roles/r.yaml":    "role: r\nversion: 1\nvalues: {to: ~}\nresources: [{type: file, path: '${value:to}', source: s}]\n",
+		"host-roles/r/files/s": "large",
+	}))
+
+	a, ofA := c.Host("a")
+	b, ofB := c.Host("b")
+	if a == nil || b == nil {
+		t.Fatal(ofA, ofB)
+	}
+	if a.Resources[0].Content != b.Resources[0].Content {
+		t.Error("each host has read the source")
+	}
+}

@@ -39,7 +39,6 @@ func quiet(name string) bool {
 
 // folders reports files in hosts/ and host-roles/ that nothing reads, and checks the modes of the manifests.
 func (l *linter) folders() {
-	roles := l.catalog.RoleNames()
 	for _, dir := range []string{"hosts", "host-roles"} {
 		entries, err := fs.ReadDir(l.files, dir)
 		if err != nil {
@@ -49,6 +48,7 @@ func (l *linter) folders() {
 			full := path.Join(dir, e.Name())
 			at := drift.Position{File: full}
 			ext := strings.ToLower(path.Ext(e.Name()))
+			_, isRole := l.roles[e.Name()]
 			switch {
 			case quiet(e.Name()):
 			case !e.IsDir() && (ext == ".yaml" || ext == ".yml" || dir == "host-roles" && ext == ".cue"):
@@ -58,10 +58,10 @@ func (l *linter) folders() {
 				l.warn(at, RuleStray, "nothing reads this file", strayHint(dir, e.Name()))
 			case dir == "hosts":
 				l.warn(at, RuleStray, "nothing reads this directory", "a host is one file, hosts/<name>.yaml")
-			case !slices.Contains(roles, e.Name()) && l.shared(full):
+			case !isRole && l.shared(full):
 			case !schema.Definitions.Role.Field("role").Accepts(e.Name()):
 				l.warn(at, RuleStray, "nothing reads this directory", strayHint(dir, e.Name()))
-			case !slices.Contains(roles, e.Name()):
+			case !isRole:
 				l.warn(at, RuleStray, "there is no role "+e.Name()+" that this directory belongs to", "write "+full+".yaml, or delete the directory")
 			default:
 				l.roleFolder(full)
@@ -108,58 +108,80 @@ func (l *linter) roleFolder(dir string) {
 }
 
 // sources compares the files in a role's files/ folder with the sources that the role's resources name.
-func (l *linter) sources(r *catalog.RoleRecord) {
+func (l *linter) sources(r *role) {
 	dir := path.Join("host-roles", r.Name, "files")
-	used := map[string]*declared{}
-	for i := range r.Resources {
-		if c := r.Resources[i].Content; c != nil && c.Source != "" {
-			d := decode(&r.Resources[i])
-			real, links := tree.Resolve(l.files, c.Source)
-			for _, name := range slices.AppendSeq([]string{real}, maps.Keys(links)) {
-				if used[name] == nil || d.executable() {
-					used[name] = d
-				}
-			}
-		}
-	}
 	if info, err := fs.Lstat(l.files, dir); err != nil || !info.IsDir() {
 		return
 	}
-	// Skip what cannot be read. If a resource names it, validation reports it.
+
+	var names []string
+	entries, mayHaveLinks := map[string]fs.DirEntry{}, false
 	_ = fs.WalkDir(l.files, dir, func(name string, e fs.DirEntry, err error) error {
+		mayHaveLinks = mayHaveLinks || err != nil || e.Type()&fs.ModeSymlink != 0
 		if err != nil {
-			return fs.SkipDir
+			return fs.SkipDir // if a resource names it, validation reports it
 		}
-		at := drift.Position{File: name}
-		info, err := e.Info()
-		if err != nil {
-			return nil
-		}
-		mode := info.Mode().Perm()
-		switch {
-		case e.Type()&fs.ModeSymlink != 0:
-			if t, err := fs.Stat(l.files, name); err != nil || !l.linksInto(dir, name) {
-				l.warn(at, RuleLink, "this link points to nothing in "+dir, "let it name a file there by a relative path, or delete it")
-				return nil
-			} else if t.IsDir() {
-				return nil
-			}
-		case mode&0o002 != 0:
-			l.warn(at, RuleMode, fmt.Sprintf("this path is world-writable (mode %04o)", mode),
-				"chmod o-w "+tool.ShellQuote(name))
-		}
-		if e.IsDir() || quiet(path.Base(name)) {
-			return nil
-		}
-		d := used[name]
-		switch {
-		case d == nil && r.Complete && r.Text == "": // a role in CUE can compute the names of its sources
-			l.warn(at, RuleUnused, "no resource of the role "+r.Name+" has this file as its source", "name it in source:, or delete it")
-		case d != nil && mode&0o111 != 0 && e.Type().IsRegular() && !d.executable() && !inert.ForPrograms(d.Path):
-			l.warn(d.Pos, RuleMode, fmt.Sprintf("%s: the source %s is executable and the declared mode %s is not", d.ID, name, d.Mode), `write mode: "0755", or chmod a-x `+name)
-		}
+		names, entries[name] = append(names, name), e
 		return nil
 	})
+
+	used := l.usedSources(r, mayHaveLinks)
+	for _, name := range names {
+		l.source(r, name, entries[name], used[name])
+	}
+}
+
+// usedSources returns a resource for each source of a role, and for each link on the way to one.
+func (l *linter) usedSources(r *role, mayHaveLinks bool) map[string]*declared {
+	used := map[string]*declared{}
+	for _, d := range r.all {
+		if d.Content == nil || d.Content.Source == "" {
+			continue
+		}
+		names := []string{d.Content.Source}
+		if mayHaveLinks {
+			real, links := tree.Resolve(l.files, d.Content.Source)
+			names = slices.AppendSeq([]string{real}, maps.Keys(links))
+		}
+		for _, name := range names {
+			if used[name] == nil || d.executable() {
+				used[name] = d
+			}
+		}
+	}
+	return used
+}
+
+// source checks one entry of a role's files/ folder. d is a resource that uses it, or nil.
+func (l *linter) source(r *role, name string, e fs.DirEntry, d *declared) {
+	dir := path.Join("host-roles", r.Name, "files")
+	at := drift.Position{File: name}
+	info, err := e.Info()
+	if err != nil {
+		return
+	}
+	mode := info.Mode().Perm()
+	switch {
+	case e.Type()&fs.ModeSymlink != 0:
+		if t, err := fs.Stat(l.files, name); err != nil || !l.linksInto(dir, name) {
+			l.warn(at, RuleLink, "this link points to nothing in "+dir, "let it name a file there by a relative path, or delete it")
+			return
+		} else if t.IsDir() {
+			return
+		}
+	case mode&0o002 != 0:
+		l.warn(at, RuleMode, fmt.Sprintf("this path is world-writable (mode %04o)", mode),
+			"chmod o-w "+tool.ShellQuote(name))
+	}
+	if e.IsDir() || quiet(path.Base(name)) {
+		return
+	}
+	switch {
+	case d == nil && r.Complete && r.Text == "": // a role in CUE can compute the names of its sources
+		l.warn(at, RuleUnused, "no resource of the role "+r.Name+" has this file as its source", "name it in source:, or delete it")
+	case d != nil && mode&0o111 != 0 && e.Type().IsRegular() && !d.executable() && !inert.ForPrograms(d.Path):
+		l.warn(d.Pos, RuleMode, fmt.Sprintf("%s: the source %s is executable and the declared mode %s is not", d.ID, name, d.Mode), `write mode: "0755", or chmod a-x `+name)
+	}
 }
 
 // linksInto reports whether name is a relative link to something in a folder.

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/catalog/internal/tree"
@@ -85,15 +86,25 @@ func faultsOf(of *catalog.Catalog, since string) (faults, error) {
 	l := newLinter(c)
 	_ = l.versions(c.Root(), since) // Catalog returns this error, which need not prevent the other fixes
 	all := faults{versions: l.wanted, reported: map[fault]bool{}, required: requiredRoles(c)}
-	for _, f := range l.findings() {
+	l.eachFile()
+
+	// Validation renders every host, so it runs only if a fix can depend on its result.
+	var ofValidation []catalog.Finding
+	isSpelling := func(f catalog.Finding) bool { return f.Rule == catalog.RuleForm || f.Rule == RuleAmbiguous }
+	if slices.ContainsFunc(l.found, isSpelling) || c.HasUnlistedRole() {
+		ofValidation = c.Validate()
+		l.yieldTo(ofValidation)
+	}
+	for _, f := range slices.Concat(ofValidation, l.found) {
 		all.reported[fault{f.Pos.File, f.Rule}] = true
 	}
 	all.undecided = l.undecided
 
+	used := usedRoles(c)
 	for _, name := range c.RoleNames() {
-		r := c.Role(name)
+		r := l.roles[name]
 		isUnlisted := r != nil && all.reported[fault{r.File, "R2"}]
-		if isUnlisted && isUsed(c, name) {
+		if isUnlisted && used[name] {
 			all.unlisted = append(all.unlisted, name)
 		}
 	}
@@ -124,8 +135,7 @@ func (l *linter) fix(root *os.Root, name string, todo faults) (changed string, e
 	}
 	hasWords := todo.reported[fault{name, RuleAmbiguous}] || !bytes.Equal(fixed, raw) // a fix can bring a new one
 	if tree.IsYAML(name) && hasWords && !todo.undecided[name] {
-		_, left := l.catalog.Tidy(name, fixed)
-		fixed = quoteWords(fixed, left...)
+		fixed = quoteWords(fixed, l.catalog.SpellingOf(name, fixed))
 	}
 	if todo.reported[fault{name, RuleMode}] {
 		mode &^= 0o113

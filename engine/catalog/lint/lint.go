@@ -11,6 +11,7 @@ package lint
 import (
 	"cmp"
 	"io/fs"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -210,39 +211,82 @@ func Catalog(c *catalog.Catalog, o Options) ([]catalog.Finding, error) {
 }
 
 func newLinter(c *catalog.Catalog) *linter {
-	return &linter{catalog: c, files: c.Files(), declaring: map[string][]declaration{}, undecided: map[string]bool{},
-		wanted: map[string]int64{}}
+	l := &linter{catalog: c, files: c.Files(), declaring: map[string][]declaration{}, undecided: map[string]bool{},
+		wanted: map[string]int64{}, roles: map[string]*role{}}
+
+	names := c.RoleNames()
+	roles := make([]*role, len(names))
+	manifest.Parallel(len(names), func(i int) {
+		if record := c.Role(names[i]); record != nil {
+			resources := make([]*drift.Resource, len(record.Resources))
+			for j := range resources {
+				resources[j] = &record.Resources[j]
+			}
+			roles[i] = newRole(record, resources)
+		}
+	})
+	for i, name := range names {
+		l.roles[name] = roles[i]
+	}
+	return l
 }
 
 // findings applies the rules that need no earlier version, and returns all findings.
 func (l *linter) findings() []catalog.Finding {
 	c := l.catalog
-	for _, name := range l.manifests() {
-		l.words(name)
-		l.unconverted(name)
-	}
-	l.folders()
 	for _, name := range c.RoleNames() {
-		if r := c.Role(name); r != nil {
-			l.sources(r)
-			l.gather(r, l.resources(r))
+		if r := l.roles[name]; r != nil {
+			l.resources(r)
+			l.gather(r)
 		}
 	}
-	l.rendered()
-	l.acrossRoles()
-	l.unconfigured()
+
+	hosts := l.newHosts()
+	ofValidation := c.Inspect(hosts.note)
+	l.rendered(hosts)
+	l.acrossRoles(hosts.orders)
+	l.found = slices.AppendSeq(l.found, maps.Values(hosts.unconfigured))
+
 	expired := c.Expired(time.Now())
 	for at, until := range expired {
 		l.warn(at, RuleExpired, "this rule has no effect since "+until, "remove it, or write a later date")
 	}
-	for at, resource := range c.Idle() {
+	for at, resource := range hosts.idle.Found() {
 		if expired[at] == "" {
 			l.warn(at, RulePattern, "no resource of any host matches "+resource, "correct it, or remove the rule")
 		}
 	}
-	found := c.Validate()
+
+	l.eachFile()
+	l.yieldTo(ofValidation)
+	found := slices.Concat(ofValidation, l.found)
+	catalog.Sort(found)
+	return found
+}
+
+// eachFile applies the rules about the names, modes and spelling of files.
+func (l *linter) eachFile() {
+	for _, name := range l.manifests() {
+		if raw, err := readManifest(l.files, name); err == nil { // validation reports the others
+			l.words(name, raw)
+			l.unconverted(name, raw)
+		}
+	}
+	l.folders()
+	for _, name := range l.catalog.RoleNames() {
+		if r := l.roles[name]; r != nil {
+			l.sources(r)
+		}
+	}
+}
+
+// yieldTo drops the warnings that would mislead beside an error of validation.
+func (l *linter) yieldTo(found []catalog.Finding) {
 	wrong, refused := map[drift.Position]bool{}, map[drift.Position]bool{}
 	for _, f := range found {
+		if f.Severity == catalog.SeverityWarn {
+			continue
+		}
 		wrong[f.Pos] = true
 		if f.Rule == document.RuleType || f.Rule == document.RuleValue {
 			refused[f.Pos] = true
@@ -260,14 +304,13 @@ func (l *linter) findings() []catalog.Finding {
 	l.found = slices.DeleteFunc(l.found, func(f catalog.Finding) bool {
 		return (f.Rule == catalog.RuleForm || f.Rule == RuleStray) && wrong[f.Pos]
 	})
-	found = slices.Concat(found, c.Warnings(), l.found)
-	catalog.Sort(found)
-	return found
 }
 
 // linter collects the findings for one catalog.
 type linter struct {
 	catalog *catalog.Catalog
+	// roles has each role as far as it does not depend on a host, or nil if it cannot be used.
+	roles map[string]*role
 	// wanted has the version that each manifest with a wrong one should have.
 	wanted map[string]int64
 	files  fs.FS
@@ -280,7 +323,12 @@ type linter struct {
 }
 
 func (l *linter) warn(at drift.Position, rule, message, hint string) {
-	l.found = append(l.found, catalog.Finding{Pos: at, Rule: rule, Severity: catalog.SeverityWarn, Message: catalog.Conceal(message), Hint: catalog.Conceal(hint)})
+	l.found = append(l.found, warning(at, rule, message, hint))
+}
+
+func warning(at drift.Position, rule, message, hint string) catalog.Finding {
+	return catalog.Finding{Pos: at, Rule: rule, Severity: catalog.SeverityWarn,
+		Message: catalog.Conceal(message), Hint: catalog.Conceal(hint)}
 }
 
 // manifests returns the names of the catalog's YAML files and roles in CUE. They may be missing or not regular.
@@ -298,22 +346,4 @@ func (l *linter) manifests() []string {
 		}
 	}
 	return out
-}
-
-// words reports the forms that CUE does not accept and the disputed words of one manifest.
-func (l *linter) words(name string) {
-	raw, err := readManifest(l.files, name)
-	if err != nil {
-		return // validation reports this file
-	}
-	if path.Ext(name) == tree.ShortExtension {
-		l.warn(drift.Position{File: name}, catalog.RuleForm, "the extension .yml (cue vet does not accept it)", "rename the file to "+tree.Stem(path.Base(name))+tree.Extension)
-	}
-	_, forms := l.catalog.Tidy(name, raw)
-	if l.found = append(l.found, forms...); !tree.IsYAML(name) {
-		return
-	}
-	for _, w := range ambiguousWords(catalog.UTF8(raw), forms) {
-		l.warn(drift.Position{File: name, Line: w.line, Column: w.column}, RuleAmbiguous, "an unquoted word that some YAML readers take for a boolean, a number or a date", "put it in quotes")
-	}
 }

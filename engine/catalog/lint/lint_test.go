@@ -409,6 +409,39 @@ func TestVersion(t *testing.T) {
 	}
 }
 
+func TestOnlyRolesWithoutANewVersionAreExtracted(t *testing.T) {
+	c := &checkout{t: t, dir: t.TempDir()}
+	manifest := func(name string, version int, text string) string {
+		const format = "role: %s\nversion: %d\nvalues: {}\nresources: [{type: file, path: /a, content: '%s'}]\n"
+		return fmt.Sprintf(format, name, version, text+"${host:values.domain}")
+	}
+	c.write("host-roles/host.yaml", "role: host\nversion: 1\nvalues: {domain: a}\nresources: []\n")
+	for _, name := range []string{"changed", "raised", "same"} {
+		c.write("host-roles/"+name+".yaml", manifest(name, 1, "old"))
+	}
+	c.write("host-roles/.target", manifest("linked", 1, "old"))
+	if err := os.Symlink(".target", filepath.Join(c.dir, "host-roles/linked.yaml")); err != nil {
+		t.Fatal(err)
+	}
+	c.write(".gitattributes", "* filter=log\n")
+	c.git("init", "-q")
+	c.git("add", "-A")
+	c.git("commit", "-qm", "one")
+	log := filepath.Join(t.TempDir(), "log")
+	c.git("config", "filter.log.smudge", "echo %f >>'"+log+"'; cat")
+
+	c.write("host-roles/changed.yaml", manifest("changed", 1, "new"))
+	c.write("host-roles/raised.yaml", manifest("raised", 2, "new"))
+	want(t, c.judge(""), "host-roles/changed.yaml:2:10 version")
+	extracted, _ := os.ReadFile(log)
+	want(t, strings.Fields(string(extracted)), "host-roles/changed.yaml", "host-roles/host.yaml")
+
+	// The earlier manifest is a link, so its target is needed too.
+	c.git("rm", "-q", "host-roles/linked.yaml")
+	c.write("host-roles/linked.yaml", manifest("linked", 1, "new"))
+	want(t, c.judge(""), "host-roles/changed.yaml:2:10 version", "host-roles/linked.yaml:2:10 version")
+}
+
 // TestARepositoryThatGitRefuses wants an error, as in a container whose user does not own the checkout: nobody would notice that a rule is off.
 func TestARepositoryThatGitRefuses(t *testing.T) {
 	if os.Getuid() != 0 {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"gyrum.ai/engine/catalog"
 	"gyrum.ai/internal/drift"
 )
 
@@ -17,35 +18,30 @@ func repeatsPackages(role string) bool {
 	return role == "packages" || strings.HasPrefix(role, "packages-")
 }
 
-// unconfigured reports the packages that a host gets without the role that configures them. Each
+// notePackages reports the packages that a host gets without the role that configures them. Each
 // declaration gets one warning, for the first such host.
-func (l *linter) unconfigured() {
-	if !slices.ContainsFunc(l.catalog.RoleNames(), repeatsPackages) {
-		return // planning the hosts is slow
-	}
-
+func (h *hosts) notePackages(plan *catalog.HostPlan) {
 	isOrdinary := func(role string) bool { return !repeatsPackages(role) }
-	warned := map[string]bool{}
-	for _, host := range l.catalog.HostNames() {
-		plan, _ := l.catalog.Host(host)
-		if plan == nil {
-			continue // validation reports why
+	for i := range plan.Resources {
+		res := &plan.Resources[i]
+		if isOrdinary(res.Role) || slices.ContainsFunc(res.SharedWith, isOrdinary) {
+			continue
 		}
-		for _, res := range plan.Resources {
-			kind, name := res.Owned()
-			isInstalled := kind == drift.Package && res.Text("state") != "absent"
-			key := res.Role + " " + name
-			if !isInstalled || warned[key] || slices.ContainsFunc(res.Roles(), isOrdinary) {
-				continue
-			}
 
-			roles := strings.Join(l.configuring(name), " or ")
-			if roles != "" {
-				warned[key] = true
-				l.warn(res.Pos, ruleUnconfigured,
-					fmt.Sprintf("the host %s gets %s from this role, but lacks the role %s", host, res.ID, roles),
-					"add that role to the host, or delete the package here; the hosts with that role keep it")
-			}
+		kind, name := res.Owned()
+		isInstalled := kind == drift.Package && res.Text("state") != "absent"
+		key := res.Role + " " + name
+		first, isWarned := h.firstHost[key]
+		if !isInstalled || isWarned && first <= plan.Host {
+			continue
+		}
+
+		roles := strings.Join(h.linter.configuring(name), " or ")
+		if roles != "" {
+			h.firstHost[key] = plan.Host
+			h.unconfigured[key] = warning(res.Pos, ruleUnconfigured,
+				fmt.Sprintf("the host %s gets %s from this role, but lacks the role %s", plan.Host, res.ID, roles),
+				"add that role to the host, or delete the package here; the hosts with that role keep it")
 		}
 	}
 }
@@ -54,7 +50,7 @@ func (l *linter) unconfigured() {
 func (l *linter) configuring(name string) (roles []string) {
 	isOther := func(res drift.Resource) bool { return !res.Traits().OwnsA(drift.Package) }
 	for _, d := range l.declaring["package "+name] {
-		if !repeatsPackages(d.role) && slices.ContainsFunc(l.catalog.Role(d.role).Resources, isOther) {
+		if !repeatsPackages(d.role) && slices.ContainsFunc(l.roles[d.role].Resources, isOther) {
 			roles = append(roles, d.role)
 		}
 	}

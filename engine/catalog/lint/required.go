@@ -20,16 +20,15 @@ func requiredRoles(c *catalog.Catalog) map[string][]string {
 	return missing
 }
 
-// isUsed reports whether a host has a role, or will have it because another of its roles requires it.
-func isUsed(c *catalog.Catalog, role string) bool {
+// usedRoles returns the roles that hosts have, or will have because another role requires them.
+func usedRoles(c *catalog.Catalog) map[string]bool {
+	used := map[string]bool{}
 	for _, host := range c.HostNames() {
-		uses, _ := c.Effective(host)
-		hasRole := slices.ContainsFunc(uses, func(u catalog.RoleUse) bool { return u.Name == role })
-		if hasRole || slices.Contains(c.MissingRoles(host), role) {
-			return true
+		for _, role := range slices.Concat(c.RolesOf(host), c.MissingRoles(host)) {
+			used[role] = true
 		}
 	}
-	return false
+	return used
 }
 
 // AddRoles adds names to the roles of a host record or of catalog.yaml, unless they are there. A catalog.yaml without the field stays as it

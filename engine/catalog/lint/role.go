@@ -2,71 +2,24 @@ package lint
 
 import (
 	"bytes"
-	"encoding/json"
 	"fmt"
 	"path"
-	"reflect"
 	"slices"
 	"strings"
+	"sync"
 
 	"gyrum.ai/engine/catalog"
-	"gyrum.ai/engine/catalog/internal/inert"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/format/unitfile"
 	"gyrum.ai/internal/manifest/declares"
 	"gyrum.ai/internal/util/lazy"
 )
 
-// declared is a resource with the fields that the rules need.
-type declared struct {
-	*drift.Resource
-	traits     drift.Traits
-	Path       string
-	Name       string
-	Content    any
-	Mode       string
-	State      string
-	Enabled    bool
-	UnitFile   string   `json:"unit_file"`
-	RestartOn  []string `json:"restart_on"`
-	ReloadOn   []string `json:"reload_on"`
-	RunOn      []string `json:"run_on"`
-	Validate   any
-	Cwd        string
-	Idempotent *bool
-	Reason     string
-}
-
-// decode decodes a declared record. The manifest reader has already checked the kinds of its values.
-func decode(r *drift.Resource) *declared {
-	d := &declared{}
-	if err := json.Unmarshal(r.Declared, d); err != nil {
-		d = &declared{} // the type uses one of these names for another kind of value
-	}
-	d.Resource, d.traits = r, catalog.Traits(r.Type)
-	for field, value := range map[string]any{"idempotent": &d.Idempotent, "validate": &d.Validate, "mode": &d.Mode,
-		"unit_file": &d.UnitFile, "restart_on": &d.RestartOn, "reload_on": &d.ReloadOn, "run_on": &d.RunOn} {
-		if !r.Traits().Reads(field) {
-			reflect.ValueOf(value).Elem().SetZero()
-		}
-	}
-	return d
-}
-
-func (d *declared) present() bool { return d.State != "absent" }
-
-// executable reports whether the declared mode has an execute bit.
-func (d *declared) executable() bool { return strings.ContainsAny(d.Mode, "1357") }
-
 // resources checks each resource of a role, and the order of the resources.
-func (l *linter) resources(r *catalog.RoleRecord) []*declared {
-	all := make([]*declared, len(r.Resources))
-	for i := range r.Resources {
-		all[i] = decode(&r.Resources[i])
-	}
+func (l *linter) resources(r *role) {
+	all := r.all
 	dirs := map[string]int{} // the first position in the list of each directory that should exist
 	for i, d := range slices.Backward(all) {
-		if d.traits.OwnsA(drift.Directory) && d.present() && declares.ImpliedKind(&r.Resources[i]) != declares.ImpliedParent { // most of those exist, such as /etc
+		if d.traits.OwnsA(drift.Directory) && d.present() && declares.ImpliedKind(d.Resource) != declares.ImpliedParent { // most of those exist, such as /etc
 			dirs[path.Clean(d.Path)] = i
 		}
 	}
@@ -76,10 +29,9 @@ func (l *linter) resources(r *catalog.RoleRecord) []*declared {
 		l.placeholders(d)
 		l.literalSecret(d)
 		l.missingSecrets(d)
-		l.order(r, all, dirs, i)
+		l.order(r, dirs, i)
 	}
 	l.unlisted(all)
-	return all
 }
 
 // above returns the index of the first directory that is p itself or a parent of p. It considers only directories that
@@ -127,12 +79,6 @@ func (l *linter) reason(d *declared) {
 	}
 }
 
-// allows reports whether the comments directly above a resource have the line "# lint:allow RULE".
-func (l *linter) allows(d *declared, rule string) bool {
-	source, _ := l.catalog.ReadFile(d.Pos.File) // the catalog has read it
-	return inert.Allows(catalog.UTF8(source), d.Pos.Line, rule)
-}
-
 // format matches the place for a file's name in the validate of an Ansible task.
 var format = lazy.Regexp(`(^|[\s\['"=])%s($|[\s\]'"])`)
 
@@ -143,18 +89,15 @@ func (l *linter) placeholders(d *declared) {
 	}
 }
 
-// environment matches the files that a unit's text names in EnvironmentFile=, see systemd.exec(5).
-var environment = lazy.Regexp(`(?m)^[ \t]*EnvironmentFile[ \t]*=[ \t]*-?(/\S+)`)
-
 // order reports a resource that is listed before another resource that it needs.
-func (l *linter) order(r *catalog.RoleRecord, all []*declared, dirs map[string]int, i int) {
-	d := all[i]
+func (l *linter) order(r *role, dirs map[string]int, i int) {
+	all, d := r.all, r.all[i]
 	say := func(later *declared, reason string) {
 		l.warn(d.Pos, RuleOrder, fmt.Sprintf("%s comes before %s (line %d), %s", d.ID, later.ID, later.Pos.Line, reason), "list "+d.ID+" after it")
 	}
 	switch {
 	case d.traits.OwnsA(drift.Unit):
-		why := l.unitNeeds(r, all, i)
+		why := l.unitNeeds(r, i)
 		for _, later := range all[i+1:] {
 			if reason := why(later); reason != "" {
 				say(later, reason)
@@ -174,45 +117,35 @@ func (l *linter) order(r *catalog.RoleRecord, all []*declared, dirs map[string]i
 	}
 }
 
-// environmentFiles returns the files that a unit's definition in its role names in EnvironmentFile=.
-func environmentFiles(d *declared, all []*declared) []string {
-	var files []string
-	for _, o := range all {
-		if text, ok := o.Content.(string); ok && o.Path != "" && (unitfile.Defines(o.Path, d.Name) || o.Path == d.UnitFile) {
-			for _, m := range environment().FindAllStringSubmatch(text, -1) {
-				files = append(files, path.Clean(m[1]))
-			}
-		}
-	}
-	return files
-}
-
 // unitNeeds returns a function that explains why a unit should come after another resource of the same role. The
 // function returns "" if there is no reason.
-func (l *linter) unitNeeds(r *catalog.RoleRecord, all []*declared, i int) func(*declared) string {
-	d := all[i]
-	files := environmentFiles(d, all)
+func (l *linter) unitNeeds(r *role, i int) func(*declared) string {
+	d := r.all[i]
 	stem := strings.TrimSuffix(d.Name, path.Ext(d.Name))
-	brought := slices.ContainsFunc(all[:i], func(o *declared) bool { return o.brings(d.Name) }) || l.requiredBrings(r, d.Name)
+	isBrought := sync.OnceValue(func() bool {
+		bringsIt := func(o *declared) bool { return o.brings(d) }
+		return slices.ContainsFunc(r.all[:i], bringsIt) ||
+			slices.ContainsFunc(l.before(r), func(other *role) bool { return slices.ContainsFunc(other.all, bringsIt) })
+	})
 	return func(later *declared) string {
 		if !later.present() {
 			return ""
 		}
-		switch p := path.Clean(later.Path); {
-		case named(d.inputs(), later.ID):
+		switch p := later.cleanPath; {
+		case d.inputs.names(later.ID):
 			return "which is one of its inputs"
 		case later.Path != "" && d.UnitFile == p:
 			return "which is its unit_file"
-		case later.defines(d.Name):
+		case later.defines(d):
 			return "which systemd reads for the unit"
-		case later.Path != "" && slices.Contains(files, p):
+		case later.Path != "" && slices.Contains(d.environmentFiles, p):
 			return "which its EnvironmentFile= names"
 		case later.traits.OwnsA(drift.Package) && (d.State == "started" || d.Enabled):
 			name, _, _ := strings.Cut(later.Name, ":")
 			if name == stem {
 				return "which installs it; what is not installed cannot start"
 			}
-			if !brought {
+			if !isBrought() {
 				return "and nothing before it installs the unit"
 			}
 		}
@@ -221,19 +154,12 @@ func (l *linter) unitNeeds(r *catalog.RoleRecord, all []*declared, i int) func(*
 }
 
 // defines reports whether a resource is a file that systemd reads for a unit.
-func (d *declared) defines(unit string) bool {
-	return d.traits.OwnsA(drift.File) && unitfile.Defines(d.Path, unit)
+func (d *declared) defines(unit *declared) bool {
+	return d.definition != nil && d.traits.OwnsA(drift.File) && slices.Contains(unit.definitions(), *d.definition)
 }
 
 // brings reports whether a resource may install a unit. The unit's own file does, and an action that can change
 // anything may do so too.
-func (d *declared) brings(unit string) bool {
+func (d *declared) brings(unit *declared) bool {
 	return d.present() && (d.traits.Wide || d.defines(unit))
-}
-
-// requiredBrings reports whether a role that is always applied before this one may install a unit.
-func (l *linter) requiredBrings(r *catalog.RoleRecord, unit string) bool {
-	return slices.ContainsFunc(l.before(r), func(other *catalog.RoleRecord) bool {
-		return slices.ContainsFunc(other.Resources, func(o drift.Resource) bool { return decode(&o).brings(unit) })
-	})
 }

@@ -12,7 +12,7 @@ import (
 
 // need is a resource that a unit needs when it starts, and that the unit's role does not declare.
 type need struct {
-	role   *catalog.RoleRecord
+	role   *role
 	unit   *declared
 	key    string // one of the resource's keys
 	reason string
@@ -36,27 +36,32 @@ func (d *declared) keys() []string {
 }
 
 // gather records the resources that a role declares, and the resources that its units need from other roles.
-func (l *linter) gather(r *catalog.RoleRecord, all []*declared) {
-	for _, d := range all {
-		if d.present() {
-			for _, key := range d.keys() {
+func (l *linter) gather(r *role) {
+	own := map[string]bool{}
+	for _, d := range r.all {
+		for _, key := range d.keys() {
+			own[key] = true
+			if d.present() {
 				l.declaring[key] = append(l.declaring[key], declaration{r.Name, d.ID})
 			}
 		}
+	}
+
+	for _, d := range r.all {
 		if !d.traits.OwnsA(drift.Unit) {
 			continue
 		}
 		add := func(key, reason string) {
-			if !slices.ContainsFunc(all, func(o *declared) bool { return slices.Contains(o.keys(), key) }) {
+			if !own[key] {
 				l.needs = append(l.needs, need{r, d, key, reason})
 			}
 		}
-		for _, id := range d.inputs() {
+		for _, id := range d.inputs.ids {
 			if !catalog.IsPattern(id) {
 				add(id, "which is one of its inputs")
 			}
 		}
-		for _, file := range environmentFiles(d, all) {
+		for _, file := range d.environmentFiles {
 			add("file "+file, "which its EnvironmentFile= names")
 		}
 		if d.State == "started" || d.Enabled {
@@ -67,26 +72,29 @@ func (l *linter) gather(r *catalog.RoleRecord, all []*declared) {
 
 // acrossRoles reports units that come before the resources that they need on some host, because another role declares
 // those.
-func (l *linter) acrossRoles() {
-	needs := slices.DeleteFunc(l.needs, func(n need) bool {
-		return len(l.declaring[n.key]) == 0 || slices.ContainsFunc(l.before(n.role), func(r *catalog.RoleRecord) bool { return l.declaredBy(r.Name, n.key) != "" })
-	})
-	for _, host := range l.catalog.HostNames() {
-		if len(needs) == 0 {
-			return // finding the order of a host's roles is slow
+func (l *linter) acrossRoles(orders map[string][]catalog.RoleUse) {
+	open := map[string][]need{} // by role
+	for _, n := range l.needs {
+		declaresIt := func(r *role) bool { return l.declaredBy(r.Name, n.key) != "" }
+		if len(l.declaring[n.key]) > 0 && !slices.ContainsFunc(l.before(n.role), declaresIt) {
+			open[n.role.Name] = append(open[n.role.Name], n)
 		}
-		uses, _ := l.catalog.Effective(host)
-		needs = slices.DeleteFunc(needs, func(n need) bool {
-			at := slices.IndexFunc(uses, func(u catalog.RoleUse) bool { return u.Name == n.role.Name })
-			later := slices.IndexFunc(uses[at+1:], func(u catalog.RoleUse) bool { return l.declaredBy(u.Name, n.key) != "" })
-			if at < 0 || later < 0 {
-				return false
-			}
-			other := uses[at+1+later].Name
-			l.warn(n.unit.Pos, RuleOrder, fmt.Sprintf("%s comes before %s of the role %s on the host %s, %s", n.unit.ID, l.declaredBy(other, n.key), other, host, n.reason),
-				fmt.Sprintf("add %s to requires here; if it requires %s, declare both in one role", other, n.role.Name))
-			return true
-		})
+	}
+
+	for _, host := range l.catalog.HostNames() {
+		for at, use := range orders[host] {
+			later := orders[host][at+1:]
+			open[use.Name] = slices.DeleteFunc(open[use.Name], func(n need) bool {
+				i := slices.IndexFunc(later, func(u catalog.RoleUse) bool { return l.declaredBy(u.Name, n.key) != "" })
+				if i < 0 {
+					return false
+				}
+				other := later[i].Name
+				l.warn(n.unit.Pos, RuleOrder, fmt.Sprintf("%s comes before %s of the role %s on the host %s, %s", n.unit.ID, l.declaredBy(other, n.key), other, host, n.reason),
+					fmt.Sprintf("add %s to requires here; if it requires %s, declare both in one role", other, n.role.Name))
+				return true
+			})
+		}
 	}
 }
 
@@ -101,15 +109,15 @@ func (l *linter) declaredBy(role, key string) string {
 }
 
 // before returns the roles that come before a role on every host: the base role, and all roles that it requires.
-func (l *linter) before(r *catalog.RoleRecord) []*catalog.RoleRecord {
-	var roles []*catalog.RoleRecord
+func (l *linter) before(r *role) []*role {
+	var roles []*role
 	seen := map[string]bool{r.Name: true}
 	for todo := append([]string{catalog.BaseRole}, r.Requires...); len(todo) > 0; todo = todo[1:] {
 		if seen[todo[0]] {
 			continue
 		}
 		seen[todo[0]] = true
-		if other := l.catalog.Role(todo[0]); other != nil {
+		if other := l.roles[todo[0]]; other != nil {
 			roles = append(roles, other)
 			todo = append(todo, other.Requires...)
 		}

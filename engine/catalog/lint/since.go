@@ -5,8 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 
 	"gyrum.ai/engine/catalog"
@@ -16,6 +18,7 @@ import (
 	"gyrum.ai/internal/manifest/document"
 	"gyrum.ai/internal/manifest/schema"
 	"gyrum.ai/internal/system/git"
+	"gyrum.ai/internal/util/lazy"
 )
 
 // ErrRevision means that Options.Since does not lead to a commit to compare with.
@@ -28,37 +31,39 @@ var errNoGit = errors.New("no git, no checkout, or no commit")
 // understands every way to name a revision and applies its filters to old files.
 type repository struct{ git.Checkout }
 
-// base returns the commit to compare with.
-func (r repository) base(since string) (string, error) {
+// base returns the commit to compare with, and the roles that have changed since.
+func (r repository) base(since string) (base string, changed []string, err error) {
 	if since != "" {
 		rev, err := r.Commit(since)
 		if refused(err) {
-			return "", fmt.Errorf("%w: %w", ErrRevision, err)
+			return "", nil, fmt.Errorf("%w: %w", ErrRevision, err)
 		}
 		if err != nil || rev == "" {
-			return "", fmt.Errorf("%w: %q is not a commit in the checkout of the catalog", ErrRevision, since)
+			return "", nil, fmt.Errorf("%w: %q is not a commit in the checkout of the catalog", ErrRevision, since)
 		}
 		base, err := r.Line("merge-base", rev, "HEAD")
 		if err != nil {
-			return "", fmt.Errorf("%w: %q and HEAD have none in common; is the clone shallow?", ErrRevision, since)
+			return "", nil, fmt.Errorf("%w: %q and HEAD have none in common; is the clone shallow?", ErrRevision, since)
 		}
-		return base, nil
+		changed, err = r.changed(base)
+		return base, changed, err
 	}
 	head, err := r.Commit("HEAD")
 	if refused(err) {
-		return "", fmt.Errorf("lint could not find out which roles have changed: %w", err)
+		return "", nil, fmt.Errorf("lint could not find out which roles have changed: %w", err)
 	}
 	if err != nil || head == "" {
-		return "", errNoGit
+		return "", nil, errNoGit
 	}
-	changed, err := r.changed(head)
+	changed, err = r.changed(head)
 	if err != nil || len(changed) > 0 {
-		return head, err
+		return head, changed, err
 	}
-	if head, err = r.Commit("HEAD^1"); err != nil || head == "" {
-		return "", errNoGit
+	if base, err = r.Commit("HEAD^1"); err != nil || base == "" {
+		return "", nil, errNoGit
 	}
-	return head, nil
+	changed, err = r.changed(base)
+	return base, changed, err
 }
 
 // refused reports whether git does not read the checkout because it belongs to another user, as in many containers of a CI.
@@ -72,8 +77,7 @@ func (r repository) changed(base string) ([]string, error) {
 	}
 	var roles []string
 	for name := range strings.SplitSeq(string(out), "\x00") {
-		role, _, _ := strings.Cut(strings.TrimPrefix(name, "host-roles/"), "/")
-		if role = tree.Stem(role); role != "" {
+		if role := roleOf(name); role != "" {
 			roles = append(roles, role)
 		}
 	}
@@ -81,22 +85,85 @@ func (r repository) changed(base string) ([]string, error) {
 	return slices.Compact(roles), nil
 }
 
+// roleOf returns the role to which a file belongs.
+func roleOf(file string) string {
+	top, _, _ := strings.Cut(strings.TrimPrefix(file, "host-roles/"), "/")
+	return tree.Stem(top)
+}
+
+// versionLine matches what git grep prints for the version of a manifest in the usual layout.
+var versionLine = lazy.Regexp(`(?m)^[0-9a-f]+:(.+)\x00version: ([1-9][0-9]*)(?: +#.*)?\r?$`)
+
+// plainVersions returns the versions of those manifests of a commit whose text shows them.
+func (r repository) plainVersions(base string, manifests []string) map[string]int64 {
+	args := []string{"grep", "-z", "--no-color", "--no-line-number", "^version: ", base, "--"}
+	out, _ := r.Run(nil, append(args, manifests...)...) // a role without an answer is compared in full
+
+	versions := map[string]int64{}
+	for _, m := range versionLine().FindAllStringSubmatch(string(out), -1) {
+		version, _ := strconv.ParseInt(m[2], 10, 64)
+		versions[m[1]] = max(versions[m[1]], version)
+	}
+	return versions
+}
+
+// extractRoles writes some roles of a commit and its base role into an empty directory. It writes
+// all roles if one of those may depend on another, as a role in CUE or a link can.
+func (r repository) extractRoles(base, into string, roles []string) error {
+	all, err := r.Tree(base, tree.RolesDir)
+	if err != nil {
+		return err
+	}
+
+	var needed []git.Entry
+	for _, e := range all {
+		role := roleOf(e.Name)
+		if _, isListed := slices.BinarySearch(roles, role); !isListed && role != catalog.BaseRole {
+			continue
+		}
+		if path.Dir(e.Name) == tree.RolesDir && (e.Link || path.Ext(e.Name) == tree.CueExtension) {
+			needed = all
+			break
+		}
+		needed = append(needed, e)
+	}
+
+	if err := r.ExtractEntries(base, into, needed); err != nil {
+		return err
+	}
+	return os.MkdirAll(filepath.Join(into, tree.RolesDir), 0o700)
+}
+
+// unraised returns the changed roles whose version may not have been raised since a commit.
+func (l *linter) unraised(repo repository, base string, changed []string) []string {
+	changed = slices.DeleteFunc(changed, func(name string) bool { return l.roles[name] == nil })
+	if len(changed) == 0 {
+		return nil
+	}
+
+	var manifests []string
+	for _, name := range changed {
+		manifests = append(manifests, l.roles[name].File)
+	}
+	before := repo.plainVersions(base, manifests)
+	return slices.DeleteFunc(changed, func(name string) bool {
+		version, isKnown := before[l.roles[name].File]
+		return isKnown && version < l.roles[name].Version
+	})
+}
+
 // versions reports roles whose version went back, and changed roles whose version was not raised. If since is empty and
 // the catalog is not in a git checkout, there is nothing to compare with, and versions reports nothing.
 func (l *linter) versions(checkout, since string) error {
 	repo := repository{git.Checkout{Dir: checkout}}
-	base, err := repo.base(since)
+	base, changed, err := repo.base(since)
 	if errors.Is(err, errNoGit) {
 		return nil
 	}
 	if err != nil {
 		return err
 	}
-	changed, err := repo.changed(base)
-	if err != nil {
-		return err
-	}
-	changed = slices.DeleteFunc(changed, func(role string) bool { return l.catalog.Role(role) == nil })
+	changed = l.unraised(repo, base, changed)
 	if len(changed) == 0 {
 		return nil
 	}
@@ -105,10 +172,7 @@ func (l *linter) versions(checkout, since string) error {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	if err := os.Mkdir(filepath.Join(dir, "host-roles"), 0o700); err != nil {
-		return err
-	}
-	if err := repo.Extract(base, dir, "host-roles"); err != nil {
+	if err := repo.extractRoles(base, dir, changed); err != nil {
 		return err
 	}
 	was, err := catalog.Open(dir)
@@ -124,7 +188,7 @@ func (l *linter) versions(checkout, since string) error {
 	}
 
 	for _, name := range changed {
-		now, before := l.catalog.Role(name), was.Role(name)
+		now, before := l.roles[name].RoleRecord, was.Role(name)
 		switch {
 		case before == nil || now.Text == "" && (!now.Complete || !before.Complete):
 		case now.Version < before.Version:

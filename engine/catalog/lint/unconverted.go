@@ -12,13 +12,9 @@ import (
 var notConverted = lazy.Regexp(`^( {0,4}#|\s*//) Not converted[ :]`)
 
 // unconverted reports the Ansible tasks that a manifest has only as comments.
-func (l *linter) unconverted(name string) {
-	raw, err := readManifest(l.files, name)
-	if err != nil {
-		return // validation reports this file
-	}
+func (l *linter) unconverted(name string, raw []byte) {
 	for i, line := range strings.Split(string(catalog.UTF8(raw)), "\n") {
-		if notConverted().MatchString(line) {
+		if strings.Contains(line, "Not converted") && notConverted().MatchString(line) {
 			l.warn(drift.Position{File: name, Line: i + 1, Column: strings.IndexAny(line, "#/") + 1}, RuleConverted,
 				"a part of the Ansible playbook was not converted", "declare it and delete the comment, or use gyrum adopt --from-ansible PATH --run")
 		}

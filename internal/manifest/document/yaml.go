@@ -43,6 +43,8 @@ type File struct {
 	Plain bool
 	// Forms lists what gyrum accepts in the file and CUE does not.
 	Forms []Form
+	// Words has the unquoted strings that may be ambiguous.
+	Words Words
 
 	source
 	// isJSON and flows are set only for a file that is edited. flows remembers which collections are in flow style.
@@ -88,7 +90,8 @@ func Read(r *Report, raw []byte) *File {
 	if !p.bytes(text, wasUTF16) {
 		return nil
 	}
-	f.source = newSource(string(text))
+	written := string(text)
+	f.source = newSource(written)
 	if wasUTF16 {
 		f.note(1, "the file is UTF-16", "save it as UTF-8")
 	}
@@ -120,6 +123,9 @@ func Read(r *Report, raw []byte) *File {
 	}
 	if len(r.Findings) > before {
 		return nil // YAML readers may disagree about this file, so nothing more in it is checked
+	}
+	if f.text != written {
+		f.Words = nil // their columns are not those of the file
 	}
 	return f
 }
@@ -169,6 +175,7 @@ func (p *parser) convert(y *yaml.Node, depth int) *Node {
 		if n.Kind == schema.String && y.Style == 0 && len(n.Text) > 1 && len(n.Text) < 4 {
 			_, n.Switch = Boolean(n.Text)
 		}
+		p.noteWord(n, y)
 		n.Swallowed = n.Kind == schema.Null && p.file.Swallowed(&Node{Text: y.Value, Line: y.Line, Column: y.Column})
 	}
 	if y.Style&yaml.TaggedStyle != 0 {

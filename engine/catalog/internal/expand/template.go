@@ -61,11 +61,7 @@ func (c *compiler) template(n *document.Node, at string) *tmpl {
 	if t, known := c.role.templates[n.Text]; known || len(c.Findings) > before {
 		return t
 	}
-	sources := c.loader.Dir.OpenSources(c.name)
-	if sources.Root != nil {
-		defer sources.Root.Close()
-	}
-	content, refused := sources.Content(n.Text)
+	content, refused := c.loader.Dir.OpenSources(c.name).Content(n.Text)
 	if refused != nil {
 		c.At(n, "R10", at, refused.Message, refused.Hint)
 		return nil

@@ -5,6 +5,7 @@
 package inert
 
 import (
+	"bytes"
 	"slices"
 	"strings"
 
@@ -70,17 +71,29 @@ func (f *finder) warn(d *manifest.Declared, rule, message, hint string) *Finding
 	return &f.found[len(f.found)-1]
 }
 
-// Allows reports whether the comments directly above a line of a manifest have the line "# lint:allow RULE".
-func Allows(source []byte, line int, rule string) bool {
-	lines := strings.Split(string(source), "\n")
-	for _, text := range slices.Backward(lines[:max(0, min(line-1, len(lines)))]) {
-		comment, isComment := strings.CutPrefix(strings.TrimSpace(text), "#")
-		if !isComment {
-			break
+// Allowances has, for each line of a manifest, the rules that the comments directly above it name
+// in the form "# lint:allow RULE".
+type Allowances map[int][]string
+
+// ReadAllowances returns the allowances of a manifest.
+func ReadAllowances(source []byte) Allowances {
+	const mark = "lint:allow "
+	if !bytes.Contains(source, []byte(mark)) {
+		return nil
+	}
+
+	allowed := Allowances{}
+	var rules []string
+	for i, line := range strings.Split(string(source), "\n") {
+		if len(rules) > 0 {
+			allowed[i+1] = rules
 		}
-		if strings.TrimSpace(comment) == "lint:allow "+rule {
-			return true
+		comment, isComment := strings.CutPrefix(strings.TrimSpace(line), "#")
+		if !isComment {
+			rules = nil
+		} else if rule, allows := strings.CutPrefix(strings.TrimSpace(comment), mark); allows {
+			rules = append(rules, rule)
 		}
 	}
-	return false
+	return allowed
 }

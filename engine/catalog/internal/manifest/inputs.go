@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"maps"
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -22,22 +21,17 @@ import (
 // inputFields are the fields that list resources, or patterns of them, whose change matters to the resource itself.
 var inputFields = []string{"restart_on", "reload_on", "run_on"}
 
-// IsPattern reports whether an entry of restart_on, reload_on or run_on stands for all resources that it matches.
-func IsPattern(id string) bool { return strings.Contains(id, "*") }
-
-// Pattern returns the regular expression for a pattern. * stands for any text without a slash, and ** for any text.
-func Pattern(id string) *regexp.Regexp {
-	quoted := regexp.QuoteMeta(id)
-	quoted = strings.NewReplacer(`/\*\*/`, `/(?:.*/)?`, `\*\*`, `.*`, `\*`, `[^/]*`).Replace(quoted)
-	return regexp.MustCompile(`(?s)^` + quoted + `$`)
-}
-
 // Meets reports whether a pattern in restart_on, reload_on or run_on stands for a resource. A pattern for files also stands for links, for
 // lines, for mounts and for whatever else is at such a path, because a program reads them all as files.
-func Meets(pattern *regexp.Regexp, id string) bool {
+func Meets(pattern *Glob, id string) bool {
+	if pattern.MatchString(id) {
+		return true
+	}
+
 	kind, p, _ := strings.Cut(id, ":")
-	p, _, _ = strings.Cut(p, "#") // one line of a file
-	return pattern.MatchString(id) || kind != "directory" && strings.HasPrefix(p, "/") && pattern.MatchString("file:"+p)
+	p, _, isPart := strings.Cut(p, "#") // one line of a file
+	hasFileID := kind != "directory" && (kind != "file" || isPart) && strings.HasPrefix(p, "/")
+	return hasFileID && pattern.MatchString("file:"+p)
 }
 
 // ExpandInputs replaces the patterns by the ids of the host's resources that they match. So nothing but the catalog knows patterns. The
@@ -80,10 +74,14 @@ func isMount(id string) bool { return strings.HasPrefix(id, drift.LiveMount+":")
 // coveredMounts returns those inputs of a resource that only a pattern for files stands for, although they are no files: mounts, and
 // other state at a path, such as an ACL.
 func coveredMounts(r *drift.Resource, inputs []string, resources []drift.Resource) (covered []string) {
+	inputs = slices.Sorted(slices.Values(inputs))
 	for i := range resources {
 		other := &resources[i]
+		if _, isInput := slices.BinarySearch(inputs, other.ID); !isInput {
+			continue
+		}
 		isStateAtPath := !declares.OwnsContent(other) && strings.Contains(other.ID, ":/")
-		if isStateAtPath && slices.Contains(inputs, other.ID) && !namesAsMount(r, other.ID) {
+		if isStateAtPath && !namesAsMount(r, other.ID) {
 			covered = append(covered, other.ID)
 		}
 	}
@@ -103,8 +101,11 @@ func namesAsMount(r *drift.Resource, id string) bool {
 // write them.
 func withContents(ids []string, resources []drift.Resource) []string {
 	for _, id := range slices.Clone(ids) {
-		at := slices.IndexFunc(resources, func(r drift.Resource) bool { return r.ID == id })
-		if dir, isDirectory := strings.CutPrefix(id, "directory:"); isDirectory && at >= 0 && resources[at].Text("source") != "" {
+		dir, isDirectory := strings.CutPrefix(id, "directory:")
+		if !isDirectory {
+			continue
+		}
+		if at := indexOf(resources, id); at >= 0 && resources[at].Text("source") != "" {
 			for _, r := range resources {
 				_, p, _ := strings.Cut(r.ID, ":")
 				if rest, below := strings.CutPrefix(p, dir+"/"); below && r.Text("source") == path.Join(resources[at].Text("source"), rest) {
@@ -116,32 +117,42 @@ func withContents(ids []string, resources []drift.Resource) []string {
 	return ids
 }
 
+// indexOf returns the index of the resource with an id, or -1.
+func indexOf(resources []drift.Resource, id string) int {
+	for i := range resources {
+		if resources[i].ID == id {
+			return i
+		}
+	}
+	return -1
+}
+
 // removesMatches reports whether a resource is a directory in which nothing stays that no resource declares, and could have things that
 // the pattern matches. If it removes one of them, that is a change too.
-func removesMatches(r *drift.Resource, id string, pattern *regexp.Regexp) bool {
-	if !r.Enables("only_declared") {
-		return false
-	}
+func removesMatches(r *drift.Resource, id string, pattern *Glob) bool {
 	_, dir, _ := strings.Cut(r.ID, ":")
 	kind, in, _ := strings.Cut(id, ":")
-	return pattern.MatchString(kind + ":" + dir + "/" + strings.ReplaceAll(path.Base(in), "*", ""))
+	_, fixed, _ := strings.Cut(pattern.prefix, ":")
+	mayMatch := strings.HasPrefix(dir, fixed) || strings.HasPrefix(fixed, dir) // reading a field costs more
+	return mayMatch && r.Enables("only_declared") &&
+		pattern.MatchString(kind+":"+dir+"/"+strings.ReplaceAll(path.Base(in), "*", ""))
 }
 
 // triggers reports whether a change of a resource counts for the pattern with the text id.
-func triggers(r *drift.Resource, id string, pattern *regexp.Regexp) bool {
+func triggers(r *drift.Resource, id string, pattern *Glob) bool {
 	return Meets(pattern, r.ID) && !runsAlways(r) || removesMatches(r, id, pattern)
 }
 
 // matching returns the ids in a list, with those that its patterns match, each once.
 func matching(ids []string, of *drift.Resource, resources []drift.Resource) []string {
-	found := []string{}
+	found, isSeen := []string{}, map[string]bool{of.ID: true}
 	add := func(id string) {
-		if id != of.ID && !slices.Contains(found, id) {
-			found = append(found, id)
+		if !isSeen[id] {
+			found, isSeen[id] = append(found, id), true
 		}
 	}
 	for _, id := range ids {
-		if !IsPattern(id) || slices.ContainsFunc(resources, func(r drift.Resource) bool { return r.ID == id }) {
+		if !IsPattern(id) || indexOf(resources, id) >= 0 {
 			add(id)
 			continue
 		}

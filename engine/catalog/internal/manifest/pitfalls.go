@@ -3,7 +3,6 @@ package manifest
 import (
 	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -55,19 +54,19 @@ func (p Pitfall) IsExcusedBy(roles map[string]*Role) bool {
 type InputPattern struct {
 	Text string
 	of   string
-	re   *regexp.Regexp
+	glob *Glob
 }
 
 // Key is the same for patterns with the same matches.
 func (p *InputPattern) Key() string { return p.of + "\x00" + p.Text }
 
 // Matches reports whether the pattern stands for the resource with an id.
-func (p *InputPattern) Matches(id string) bool { return id != p.of && Meets(p.re, id) }
+func (p *InputPattern) Matches(id string) bool { return id != p.of && Meets(p.glob, id) }
 
 // MatchesIn reports whether the pattern stands for a resource of a role.
 func (p *InputPattern) MatchesIn(ro *Role) bool {
 	for i := range ro.Resources {
-		if r := &ro.Resources[i].Resource; r.ID != p.of && triggers(r, p.Text, p.re) {
+		if r := &ro.Resources[i].Resource; r.ID != p.of && triggers(r, p.Text, p.glob) {
 			return true
 		}
 	}

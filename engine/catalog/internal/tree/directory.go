@@ -35,6 +35,8 @@ const (
 type Directory struct {
 	Root  *os.Root
 	Blobs sync.Map // by file, the objectIDs of the bytes that were read
+	// sources has the result of OpenSources, by role.
+	sources sync.Map
 	// Placeholders has, by source, the name in its first placeholder of a secret.
 	Placeholders sync.Map
 	// MentionsValues has the sources that may have a placeholder or an action of gyrum as its keys.

@@ -12,6 +12,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"sync"
 	"syscall"
 
 	"gyrum.ai/internal/drift"
@@ -24,6 +25,10 @@ type Sources struct {
 	dir     string
 	Root    *os.Root
 	Problem *refusal // why no source of the role can be used
+
+	mu sync.Mutex
+	// contents has the sources that have been read, by name.
+	contents map[string]*drift.Content
 }
 
 // refusal is the error for a source that cannot be used. It contains the problem and a hint how to solve it.
@@ -33,9 +38,15 @@ func (r *refusal) Error() string { return r.Message + "; " + r.Hint }
 
 const mayNotRead = "let the user read it and search the directories above it, or run gyrum as one who may"
 
-// OpenSources opens host-roles/<role>/files. None of the three folders may be a link.
+// OpenSources returns host-roles/<role>/files, which it opens once for all hosts. None of the three
+// folders may be a link.
 func (d *Directory) OpenSources(role string) *Sources {
-	s := &Sources{catalog: d, dir: path.Join(RolesDir, role, FilesDir)}
+	once, _ := d.sources.LoadOrStore(role, sync.OnceValue(func() *Sources { return d.openSources(role) }))
+	return once.(func() *Sources)()
+}
+
+func (d *Directory) openSources(role string) *Sources {
+	s := &Sources{catalog: d, dir: path.Join(RolesDir, role, FilesDir), contents: map[string]*drift.Content{}}
 	for _, p := range []string{RolesDir, path.Join(RolesDir, role), s.dir} {
 		info, err := d.Root.Lstat(p)
 		switch {
@@ -63,9 +74,24 @@ func (d *Directory) OpenSources(role string) *Sources {
 // put returns the hint for a file that is not there.
 func (s *Sources) put() string { return "put the file into " + s.dir + "/" }
 
-// Content reads a source and computes its digest. The Content that it returns reads the file again when it is opened,
+// Content reads a source once and computes its digest. The Content that it returns reads the file again when it is opened,
 // and fails when the file has changed. refused is the reason why the source cannot be used (R10).
 func (s *Sources) Content(name string) (c *drift.Content, refused *refusal) {
+	s.mu.Lock()
+	c = s.contents[name]
+	s.mu.Unlock()
+	if c != nil {
+		return c, nil
+	}
+
+	c, refused = s.read(name)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.contents[name] = c
+	return c, refused
+}
+
+func (s *Sources) read(name string) (*drift.Content, *refusal) {
 	if s.Problem != nil {
 		return nil, s.Problem
 	}
