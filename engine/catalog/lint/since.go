@@ -18,7 +18,6 @@ import (
 	"gyrum.ai/internal/manifest/document"
 	"gyrum.ai/internal/manifest/schema"
 	"gyrum.ai/internal/system/git"
-	"gyrum.ai/internal/util/lazy"
 )
 
 // ErrRevision means that Options.Since does not lead to a commit to compare with.
@@ -91,30 +90,9 @@ func roleOf(file string) string {
 	return tree.Stem(top)
 }
 
-// versionLine matches what git grep prints for the version of a manifest in the usual layout.
-var versionLine = lazy.Regexp(`(?m)^[0-9a-f]+:(.+)\x00version: ([1-9][0-9]*)(?: +#.*)?\r?$`)
-
-// plainVersions returns the versions of those manifests of a commit whose text shows them.
-func (r repository) plainVersions(base string, manifests []string) map[string]int64 {
-	args := []string{"grep", "-z", "--no-color", "--no-line-number", "^version: ", base, "--"}
-	out, _ := r.Run(nil, append(args, manifests...)...) // a role without an answer is compared in full
-
-	versions := map[string]int64{}
-	for _, m := range versionLine().FindAllStringSubmatch(string(out), -1) {
-		version, _ := strconv.ParseInt(m[2], 10, 64)
-		versions[m[1]] = max(versions[m[1]], version)
-	}
-	return versions
-}
-
 // extractRoles writes some roles of a commit and its base role into an empty directory. It writes
 // all roles if one of those may depend on another, as a role in CUE or a link can.
-func (r repository) extractRoles(base, into string, roles []string) error {
-	all, err := r.Tree(base, tree.RolesDir)
-	if err != nil {
-		return err
-	}
-
+func (r repository) extractRoles(base, into string, all []git.Entry, roles []string) error {
 	var needed []git.Entry
 	for _, e := range all {
 		role := roleOf(e.Name)
@@ -134,22 +112,34 @@ func (r repository) extractRoles(base, into string, roles []string) error {
 	return os.MkdirAll(filepath.Join(into, tree.RolesDir), 0o700)
 }
 
-// unraised returns the changed roles whose version may not have been raised since a commit.
-func (l *linter) unraised(repo repository, base string, changed []string) []string {
-	changed = slices.DeleteFunc(changed, func(name string) bool { return l.roles[name] == nil })
-	if len(changed) == 0 {
-		return nil
+// unraised returns the changed roles whose version may not have been raised since a commit, which
+// has the given entries. It reads only their manifests.
+func (l *linter) unraised(repo repository, entries []git.Entry, changed []string) ([]string, error) {
+	var manifests []git.Entry
+	for _, e := range entries {
+		role := roleOf(e.Name)
+		if _, isChanged := slices.BinarySearch(changed, role); !isChanged {
+			continue
+		}
+		if e.Name == l.roles[role].File && tree.IsYAML(e.Name) && !e.Submodule {
+			manifests = append(manifests, e)
+		}
+	}
+	contents, err := repo.Contents(manifests)
+	if err != nil {
+		return nil, err
 	}
 
-	var manifests []string
-	for _, name := range changed {
-		manifests = append(manifests, l.roles[name].File)
+	isRaised := map[string]bool{}
+	for i, e := range manifests {
+		// A link, or a file that git has encrypted, shows no version here.
+		if before := document.Parse(&document.Report{}, contents[i]).Get("version"); before != nil {
+			version, err := strconv.ParseInt(before.Text, 10, 64)
+			role := roleOf(e.Name)
+			isRaised[role] = err == nil && version < l.roles[role].Version
+		}
 	}
-	before := repo.plainVersions(base, manifests)
-	return slices.DeleteFunc(changed, func(name string) bool {
-		version, isKnown := before[l.roles[name].File]
-		return isKnown && version < l.roles[name].Version
-	})
+	return slices.DeleteFunc(changed, func(role string) bool { return isRaised[role] }), nil
 }
 
 // versions reports roles whose version went back, and changed roles whose version was not raised. If since is empty and
@@ -163,16 +153,26 @@ func (l *linter) versions(checkout, since string) error {
 	if err != nil {
 		return err
 	}
-	changed = l.unraised(repo, base, changed)
+	changed = slices.DeleteFunc(changed, func(role string) bool { return l.roles[role] == nil })
 	if len(changed) == 0 {
 		return nil
 	}
+
+	entries, err := repo.Tree(base, tree.RolesDir)
+	if err != nil {
+		return err
+	}
+	changed, err = l.unraised(repo, entries, changed)
+	if err != nil || len(changed) == 0 {
+		return err
+	}
+
 	dir, err := os.MkdirTemp("", "gyrum-lint-")
 	if err != nil {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	if err := repo.extractRoles(base, dir, changed); err != nil {
+	if err := repo.extractRoles(base, dir, entries, changed); err != nil {
 		return err
 	}
 	was, err := catalog.Open(dir)

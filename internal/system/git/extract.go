@@ -1,9 +1,12 @@
 package git
 
 import (
+	"bytes"
+	"fmt"
 	"os"
 	"path"
 	"path/filepath"
+	"strconv"
 	"strings"
 )
 
@@ -24,6 +27,29 @@ func (c Checkout) Tree(commit string, names ...string) ([]Entry, error) {
 		}
 	}
 	return entries, err
+}
+
+// Contents returns what git has stored for some files, without filters or converted line endings.
+func (c Checkout) Contents(files []Entry) ([][]byte, error) {
+	var ids strings.Builder
+	for _, e := range files {
+		ids.WriteString(e.ID + "\n")
+	}
+	out, err := c.Run(strings.NewReader(ids.String()), "cat-file", "--batch=%(objectsize)")
+	if err != nil {
+		return nil, err
+	}
+
+	contents := make([][]byte, len(files))
+	for i, e := range files {
+		header, rest, _ := bytes.Cut(out, []byte("\n"))
+		size, err := strconv.Atoi(string(header))
+		if err != nil || size >= len(rest) {
+			return nil, fmt.Errorf("git cat-file: cannot read %s: %s", e.Name, header)
+		}
+		contents[i], out = rest[:size], rest[size+1:]
+	}
+	return contents, nil
 }
 
 // Submodule returns the checkout of a submodule, and reports whether it is initialized.
