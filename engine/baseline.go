@@ -188,15 +188,7 @@ func (e *Engine) forgetDropped(b *baseline.Baseline) {
 }
 
 // isAsLastDeclared implements undo.Applied.IsAsLastDeclared.
-func (e *Engine) isAsLastDeclared(id string, written json.RawMessage) bool {
-	b, err := e.baseline.Read(e.machine.Reading().FS, e.StateDir())
-	if err != nil {
-		return false
-	}
-
-	maps.Copy(b.Records, e.seen().Read(b))
-	last := b.Records[id].Resource(id)
-
+func (e *Engine) isAsLastDeclared(last drift.Resource, written json.RawMessage) bool {
 	// A plugin ignores some edits, such as a comment among variables. Without another declaration
 	// or an exact digest, the comparison with the last write therefore stands.
 	isRedeclared := last.Content != nil || !baseline.SameDocument(last.Declared, written)

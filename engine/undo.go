@@ -14,6 +14,7 @@ func (e *Engine) applied() undo.Applied {
 	return undo.Applied{
 		StateDir: e.StateDir(), CacheDir: e.store.Cache(), Types: types, Prunes: e.catalog.Prunes(),
 		Machine: e.config.Machine, IsAsLastDeclared: e.isAsLastDeclared, LoginFile: templates{e.store}.loginFile,
+		Baseline: &e.baseline,
 	}
 }
 

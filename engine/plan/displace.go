@@ -3,6 +3,7 @@ package plan
 import (
 	"encoding/json"
 	"slices"
+	"sync"
 
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/history"
@@ -20,9 +21,7 @@ type displacement struct {
 // displacements returns those of the host's resources, whatever the selection.
 func (o *Options) displacements() (found []displacement) {
 	resources := o.Target.Resources
-	present := slices.DeleteFunc(slices.Clone(resources), func(r drift.Resource) bool {
-		return r.Text("state") == "absent"
-	})
+	needed := sync.OnceValue(func() history.NeededKinds { return history.KindsNeededBy(resources) })
 	for i := range resources {
 		r := &resources[i]
 		if !isGenerated(r) {
@@ -35,7 +34,7 @@ func (o *Options) displacements() (found []displacement) {
 		}
 
 		_, name := r.Owned()
-		kind := history.KindNeededAt(present, name)
+		kind := needed().At(name)
 		if kind != "" {
 			found = append(found, displacement{removal: r.ID, path: f.path, kind: kind})
 		}

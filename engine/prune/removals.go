@@ -59,26 +59,25 @@ func (p *Pruner) placeRemovals(ctx context.Context) ([]drift.Resource, error) {
 	}
 	p.State.keys = map[string]string{}
 	p.State.needs = map[string][]string{}
-	for _, removal := range removals {
-		entry := dropped[removal.Key]
-		r, isUsable := p.resourceOf(removal, entry.Roles)
-		if !isUsable || slices.ContainsFunc(resources, func(other drift.Resource) bool { return other.ID == r.ID }) {
-			continue // checks report it as left to a cleanup
-		}
-		p.State.keys[r.ID] = removal.Key
-		p.State.needs[r.ID] = removal.Needs
-		addInput(resources, entry.Readers, r.ID)
-		resources = slices.Insert(resources, p.placeOf(&r, resources, entry.Readers), r)
-	}
+	resources = p.insertRemovals(resources, removals, dropped)
 	p.State.firewallUsers = p.firewallUsers(resources)
 	reader := p.NewReader(resources)
 	defer reader.CloseFolders()
-	services := slices.DeleteFunc(slices.Clone(resources), func(r drift.Resource) bool { return !isService(&r) })
+	var stopping []drift.Resource
+	projectDirs := map[string]bool{} // of the declared projects
+	for i := range resources {
+		switch r := &resources[i]; {
+		case r.Pruned != "" && isService(r):
+			stopping = append(stopping, *r)
+		case livestate.IsProject(r):
+			projectDirs[path.Clean(r.Text("path"))] = true
+		}
+	}
 	for i := range resources {
 		r := &resources[i]
 		if r.Pruned != "" {
-			r.PrunedLast = !mayCollide(ctx, r, reader, p.Target.Resources)
-			p.State.needs[r.ID] = append(p.State.needs[r.ID], stopsBefore(r, services)...)
+			r.PrunedLast = !mayCollide(ctx, r, reader, projectDirs)
+			p.State.needs[r.ID] = append(p.State.needs[r.ID], stopsBefore(r, stopping)...)
 		}
 	}
 	return resources, nil
@@ -86,23 +85,20 @@ func (p *Pruner) placeRemovals(ctx context.Context) ([]drift.Resource, error) {
 
 // mayCollide reports whether a removal has to precede its successors: that of a unit or a project, which may have their port, and that of
 // a file which is tested together with theirs.
-func mayCollide(ctx context.Context, removal *drift.Resource, reader *host.Reader, declared []drift.Resource) bool {
+func mayCollide(ctx context.Context, removal *drift.Resource, reader *host.Reader, projectDirs map[string]bool) bool {
 	kind, name := removal.Owned()
 	if kind != drift.File {
 		return kind == drift.Unit || livestate.IsProject(removal)
 	}
-	isProjectOfFile := func(r drift.Resource) bool {
-		return livestate.IsProject(&r) && path.Clean(r.Text("path")) == path.Dir(name)
-	}
-	return host.IsTested(ctx, reader, name) || slices.ContainsFunc(declared, isProjectOfFile)
+	return host.IsTested(ctx, reader, name) || projectDirs[path.Dir(name)]
 }
 
-// stopsBefore returns the ids of the pruned units and projects that a removed file defines.
+// stopsBefore returns the ids of those pruned units and projects that a removed file defines.
 func stopsBefore(removal *drift.Resource, resources []drift.Resource) (ids []string) {
 	kind, file := removal.Owned()
 	for i := range resources {
 		r := &resources[i]
-		if kind != drift.File || r.Pruned == "" {
+		if kind != drift.File {
 			continue
 		}
 		owned, name := r.Owned()
@@ -226,42 +222,6 @@ func (p *Pruner) resourceOf(removal undo.Removal, roles []string) (drift.Resourc
 	r := decoded[0]
 	r.SharedWith, r.Pruned = roles[1:], removal.ID
 	return r, true
-}
-
-// placeOf returns the index of a removal among the resources. Units and files go before the first declared unit of their role, so that a
-// renamed service finds its port free, and a renamed file is tested without the old one. Each goes before the commands and
-// units of its role that react to it. The plan moves what has PrunedLast to its end.
-func (p *Pruner) placeOf(removal *drift.Resource, resources []drift.Resource, readers map[string]string) int {
-	kind, _ := removal.Owned()
-	isEarly := kind == drift.Unit || kind.IsPath() || livestate.IsProject(removal)
-	position := map[string]int{}
-	for i, role := range p.Target.Roles {
-		position[role.Name] = i
-	}
-	for i := range resources {
-		r := &resources[i]
-		// A pruned unit stops while it still has its files, which its ExecStop may need.
-		runs := r.Traits().OwnsA(drift.Unit) || livestate.IsProject(r)
-		mustFollow := r.Pruned == "" && (isEarly && runs || readers[r.ID] != "")
-		if mustFollow && r.Role == removal.Role || position[r.Role] > position[removal.Role] {
-			return i
-		}
-	}
-	return len(resources)
-}
-
-// addInput makes a removal an input of the units and commands that listed the dropped resource, and that still react to inputs.
-func addInput(resources []drift.Resource, readers map[string]string, id string) {
-	for i := range resources {
-		r := &resources[i]
-		field := readers[r.ID]
-		if field == "" || r.Field(field) == nil && r.Text("state") != "started" {
-			continue
-		}
-		if inputs := inputsOf(r, field); !slices.Contains(inputs, id) {
-			setFields(r, map[string]any{field: append(inputs, id)})
-		}
-	}
 }
 
 func inputsOf(r *drift.Resource, field string) (ids []string) {

@@ -39,7 +39,7 @@ type Remains struct {
 // of Dropped.
 func (a Applied) DroppedAccess(hostName string, resources []drift.Resource, declared func() func(drift.ThingKind, string) bool) ([]Remains, error) {
 	f := a.facts()
-	f.realDirs = map[string]string{}
+	defer f.hold()()
 	x, err := a.index()
 	if err != nil {
 		return nil, err
@@ -107,7 +107,6 @@ func (a Applied) knownAccess(
 	f *facts, x *appliedIndex, seen *baseline.Declared, resources []drift.Resource,
 	declared func() func(drift.ThingKind, string) bool,
 ) (map[string]json.RawMessage, error) {
-	system := f.system
 	hostName := seen.Host
 	known := map[string]json.RawMessage{}
 	for _, t := range x.Things {
@@ -130,7 +129,7 @@ func (a Applied) knownAccess(
 	if err != nil || len(adopted) == 0 {
 		return known, err
 	}
-	b, err := new(baseline.File).Read(system, a.StateDir)
+	b, err := a.readBaseline()
 	if err != nil {
 		return nil, err
 	}

@@ -18,6 +18,7 @@ import (
 func (a Applied) droppedAdopted(hostName string, isPresent func(id string) bool, declared func() func(drift.ThingKind, string) bool,
 ) (map[string]baseline.Thing, error) {
 	f := a.facts()
+	defer f.hold()()
 	adopted, err := baseline.ReadAdopted(f.system, a.StateDir)
 	if err != nil || adopted.Host != hostName {
 		return nil, err
@@ -119,7 +120,8 @@ func (a Applied) adoptedLeftovers(adopted map[string]baseline.Thing, resources [
 		return left
 	}
 
-	c := a.newCleanup(resources)
+	c := a.newCleanup(a.facts(), resources)
+	defer c.on.hold()()
 	for _, t := range c.adoptedThings(unlisted) {
 		if c.takeover(t, declared()) == "" {
 			left.Dropped = append(left.Dropped, t.id)
@@ -140,8 +142,8 @@ func (a Applied) WriteCleanup(dir, hostName string, logs []*journal.Log, resourc
 	if err != nil {
 		return nil, err
 	}
-	c := a.newCleanup(resources)
-	defer func() { c.on.realDirs = nil }() // the caller goes on to change the host
+	c := a.newCleanup(a.facts(), resources)
+	defer c.on.hold()()
 	c.Result, c.declared = &Result{Host: hostName, does: cleaning}, declared
 	c.adopted = slices.Sorted(maps.Keys(adopted))
 

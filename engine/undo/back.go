@@ -24,6 +24,7 @@ func (a Applied) WriteReturn(dir string, log *journal.Log, contents Copies, unch
 		return nil, err
 	}
 	f, types := a.facts(), a.Types()
+	defer f.hold()()
 	back := &Return{Result: &Result{Host: log.Start.Host, does: returning}}
 	all := f.thingsOf(log, types, false, back.Result)
 	keyFiles := f.keyFilesOf(log, types)
@@ -71,8 +72,9 @@ func (a Applied) StartedBy(name string) []string {
 // dependentsOf returns the units in a run's plan that were running, are meant to run, and still
 // pull in one of the pruned things.
 func (a Applied) dependentsOf(things []*thing, log *journal.Log, types []drift.Type) (names []string) {
+	f := a.facts()
 	for _, it := range log.Items {
-		unit := a.facts().thingOf(it, types, false)
+		unit := f.thingOf(it, types, false)
 		isMeantToRun := unit.Kind == drift.Unit && unit.resource().Text("state") == "started"
 		isPulledIn := func(t *thing) bool { return t.wasActive() && slices.Contains(a.StartedBy(unit.Name), t.Name) }
 		if isMeantToRun && drift.IsRunning(log.Before(it.Resource.ID)) && slices.ContainsFunc(things, isPulledIn) {

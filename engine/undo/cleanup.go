@@ -39,7 +39,7 @@ type Cleanup struct {
 	resources  []drift.Resource // those of the host, if they are known
 	declared   func(drift.ThingKind, string) bool
 	// matchesLast is Applied.IsAsLastDeclared.
-	matchesLast func(id string, written json.RawMessage) bool
+	matchesLast func(last drift.Resource, written json.RawMessage) bool
 	// loginFile is Applied.LoginFile.
 	loginFile func(typ string) string
 	// lastRecords, unless nil, is the result of Applied.lastRecords.
@@ -82,9 +82,7 @@ func (c *Cleanup) judge(things, lines []*thing, declared func(drift.ThingKind, s
 		c.lastWayIn = c.on.logins().lastWayIn(going, c.resources, c.inApply)
 	}
 	c.planned = c.removable(things, declared, unchanged)
-	for _, t := range lines {
-		c.judgeLine(t)
-	}
+	c.judgeLines(lines)
 }
 
 // undeclared returns what the runs have left and no manifest declares, and the units that are still declared.

@@ -31,9 +31,11 @@ type Applied struct {
 	EndsLockout bool
 	// Machine is the host. The default is this machine.
 	Machine Machine
+	// Baseline, unless nil, is the reader of baseline.json that the caller uses too.
+	Baseline *baseline.File
 	// IsAsLastDeclared, unless nil, reports whether the path of a dropped resource has what that
 	// resource declared last. written is the declaration with which gyrum last wrote it.
-	IsAsLastDeclared func(id string, written json.RawMessage) bool
+	IsAsLastDeclared func(last drift.Resource, written json.RawMessage) bool
 	// LoginFile, unless nil, returns the file with the password that a type uses, or "".
 	LoginFile func(typ string) string
 	// Named has the ids of the adopted resources that a cleanup treats as if gyrum had created
@@ -116,7 +118,9 @@ func (a Applied) Leftovers(hostName string, resources []drift.Resource, declared
 		return left, err
 	}
 	defer a.save(x)
-	candidates := x.candidates(a.facts(), hasID(resources), spared)
+	f := a.facts()
+	defer f.hold()()
+	candidates := x.candidates(f, hasID(resources), spared)
 	if x.Host != hostName || len(candidates) == 0 { // the journal may be about another host record
 		return left, nil
 	}
@@ -141,7 +145,8 @@ func (a Applied) judgeCandidates(x *appliedIndex, candidates []string, resources
 	if err != nil {
 		return err
 	}
-	c := a.newCleanup(resources)
+	c := a.newCleanup(a.facts(), resources)
+	defer c.on.hold()()
 	unchanged, done := host.ContentTest(c.on.system, a.StateDir)
 	defer done()
 	things, _ := c.undeclared(logs, a.Types(), declared())
@@ -268,7 +273,7 @@ func (a Applied) index() (*appliedIndex, error) {
 		x, last = &appliedIndex{Edition: indexEdition, Things: map[string]indexed{}, Removed: map[string]bool{}, Generated: map[string]bool{}}, -1
 	}
 	x.Changing = slices.DeleteFunc(x.Changing, func(id string) bool { return id < ids[0] })
-	f.realDirs = map[string]string{}
+	defer f.hold()()
 	for i := last + 1; i < len(ids); i++ {
 		log, err := journal.Read(f.system, a.StateDir, ids[i])
 		if err != nil {

@@ -41,8 +41,11 @@ type facts struct {
 	users  func() ([]passwd.User, error)
 	groups func() ([]passwd.Group, error)
 	logins func() *logins
-	// realDirs, unless nil, caches realPath by directory.
-	realDirs map[string]string
+	// openDirs, realDirs and sharedTexts are nil except during hold. realDirs caches realPath by
+	// directory, and sharedTexts the results of sharedText.
+	openDirs    *files.DirCache
+	realDirs    map[string]string
+	sharedTexts map[string][]byte
 	// removedDirs has the directories that have become symlinks, each with the last run that
 	// removed it.
 	removedDirs map[string]string
@@ -69,10 +72,37 @@ func (a Applied) stateFS() fsys.FS {
 	return fsys.System("/")
 }
 
-func (f *facts) tree() files.Tree { return files.Own(f.system) }
+// hold lets the facts look up each directory once, until release is called. The caller must not
+// change the host in between.
+func (f *facts) hold() (release func()) {
+	f.openDirs, f.realDirs, f.sharedTexts = &files.DirCache{}, map[string]string{}, map[string][]byte{}
+	return func() {
+		f.openDirs.Forget()
+		f.openDirs, f.realDirs, f.sharedTexts = nil, nil, nil
+	}
+}
+
+func (f *facts) tree() files.Tree {
+	tree := files.Own(f.system)
+	tree.DirCache = f.openDirs
+	return tree
+}
 
 // read returns the content of the regular file to which a path leads, or nil if there is none.
 func (f *facts) read(file string) ([]byte, error) { return livestate.PresentText(f.tree(), file) }
+
+// sharedText is read for a file of which many things may be parts.
+func (f *facts) sharedText(file string) ([]byte, error) {
+	if text, ok := f.sharedTexts[file]; ok {
+		return text, nil
+	}
+
+	text, err := f.read(file)
+	if err == nil && f.sharedTexts != nil {
+		f.sharedTexts[file] = text
+	}
+	return text, err
+}
 
 // parsed returns the entries of a file. After an error, it returns those that it could read.
 func parsed[Entry any](f *facts, file string, parse func(string) ([]Entry, error)) ([]Entry, error) {

@@ -13,11 +13,15 @@ import (
 
 // A path can change its kind within one run. The old and the new object are then two things.
 
-// needsOtherKind reports whether some resources need another kind of object at a path than it has.
-func (f *facts) needsOtherKind(resources []drift.Resource, name string) bool {
+// needsOtherKind reports whether another kind of object is needed at a path than it has.
+func (f *facts) needsOtherKind(kinds history.NeededKinds, name string) bool {
+	needed := kinds.At(name)
+	if needed == "" {
+		return false
+	}
+
 	is, err := f.tree().Stat(name)
-	needed := history.KindNeededAt(resources, name)
-	return err == nil && is.Exists && needed != "" && needed != is.Kind
+	return err == nil && is.Exists && needed != is.Kind
 }
 
 // withoutOtherKinds returns a function like declared, for which an object of the wrong kind is not
@@ -25,8 +29,9 @@ func (f *facts) needsOtherKind(resources []drift.Resource, name string) bool {
 func (f *facts) withoutOtherKinds(
 	resources []drift.Resource, declared func(drift.ThingKind, string) bool,
 ) func(drift.ThingKind, string) bool {
+	kinds := history.KindsNeededBy(resources)
 	return func(kind drift.ThingKind, name string) bool {
-		return declared(kind, name) && !(kind.IsPath() && f.needsOtherKind(resources, name))
+		return declared(kind, name) && !(kind.IsPath() && f.needsOtherKind(kinds, name))
 	}
 }
 

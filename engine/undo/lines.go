@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -20,6 +19,7 @@ import (
 // linesOf returns the lines and blocks that a run has written or pruned. Everything else in a cleanup knows only their file.
 func (f *facts) linesOf(log *journal.Log, types []drift.Type) (found []*thing) {
 	takenBack := takenBackIn(log)
+	types = withRecorded(types, log)
 	for _, rec := range log.Records {
 		e := rec.Effect
 		if e == nil || e.Item < 0 || e.Item >= len(log.Items) || takenBack[e.Target] {
@@ -30,7 +30,7 @@ func (f *facts) linesOf(log *journal.Log, types []drift.Type) (found []*thing) {
 		if !mayBeWritten && !isPruned {
 			continue
 		}
-		if t := f.thingOf(log.Items[e.Item], withRecorded(types, log), true); t.traits != nil && t.traits.Render == drift.RenderLines {
+		if t := f.thingOf(log.Items[e.Item], types, true); t.traits != nil && t.traits.Render == drift.RenderLines {
 			t.Kind, t.Name, t.gone = "", t.id, t.resource().Text("state") == "absent"
 			found = append(found, t)
 		}
@@ -42,6 +42,11 @@ func (f *facts) linesOf(log *journal.Log, types []drift.Type) (found []*thing) {
 // manifest still declares something else of it.
 func (c *Cleanup) droppedLines(logs []*journal.Log, types []drift.Type, declared func(drift.ThingKind, string) bool) (dropped []*thing) {
 	known := c.on.knownLines(logs, types)
+	present := map[string]*drift.Resource{}
+	for i := range c.resources {
+		present[c.resources[i].ID] = &c.resources[i]
+	}
+
 	for _, t := range known {
 		c.followKeptEdit(t, known)
 		res := t.builtIn()
@@ -50,7 +55,7 @@ func (c *Cleanup) droppedLines(logs []*journal.Log, types []drift.Type, declared
 		if t.gone || !isOwnThing || !t.isInFile() {
 			continue
 		}
-		isEdited := slices.ContainsFunc(c.resources, func(r drift.Resource) bool { return r.ID == t.id && c.on.abandons(&r, res) })
+		isEdited := present[t.id] != nil && c.on.abandons(present[t.id], res)
 		isTakenOver := declared("", "the content of "+c.on.realPath(file)) || declared("", "the line "+line+" in "+c.on.realPath(file))
 		if declared("", t.id) && !isEdited || isTakenOver || c.on.isDeclaredKey(res, declared) {
 			continue
@@ -60,7 +65,13 @@ func (c *Cleanup) droppedLines(logs []*journal.Log, types []drift.Type, declared
 		}
 		dropped = append(dropped, t)
 	}
-	slices.SortFunc(dropped, func(a, b *thing) int { return cmp.Or(strings.Compare(a.id, b.id), strings.Compare(a.key(), b.key())) })
+
+	slices.SortFunc(dropped, func(a, b *thing) int {
+		if a.id != b.id {
+			return strings.Compare(a.id, b.id)
+		}
+		return strings.Compare(a.key(), b.key())
+	})
 	return dropped
 }
 
@@ -86,10 +97,14 @@ func (c *Cleanup) followKeptEdit(t *thing, known map[string]*thing) {
 	}
 }
 
+func (a Applied) readBaseline() (*baseline.Baseline, error) {
+	return cmp.Or(a.Baseline, new(baseline.File)).Read(a.facts().system, a.StateDir)
+}
+
 // lastRecords returns a function that reads the declarations which the host has last matched.
 func (a Applied) lastRecords() func() map[string]baseline.Record {
 	return sync.OnceValue(func() map[string]baseline.Record {
-		b, err := new(baseline.File).Read(a.facts().system, a.StateDir)
+		b, err := a.readBaseline()
 		if err != nil {
 			return nil // gyrum then knows only what it has written
 		}
@@ -123,22 +138,36 @@ func (f *facts) abandons(r, earlier *drift.Resource) bool {
 	return earlier.Text("line") != "" && !f.overlapInFile(earlier, r)
 }
 
-// judgeLine plans the removal of a dropped line, or lists it.
-func (c *Cleanup) judgeLine(t *thing) {
-	file := c.on.realPath(t.resource().Text("path"))
-	goesWithFile := slices.ContainsFunc(c.planned, func(other *thing) bool {
-		return other.Kind == drift.File && other.key() == file
-	})
+// judgeLines plans the removal of dropped lines, or lists them.
+func (c *Cleanup) judgeLines(dropped []*thing) {
+	goingFiles, isPlanned := map[string]bool{}, map[string]bool{}
+	for _, t := range c.planned {
+		isPlanned[t.id] = true
+		if t.Kind == drift.File {
+			goingFiles[t.key()] = true
+		}
+	}
+
+	isDeclared := hasID(c.resources)
+	for _, t := range dropped {
+		goesWithFile := goingFiles[c.on.realPath(t.resource().Text("path"))]
+		if !goesWithFile && c.successors.of(t) == "" && c.judgeLine(t) {
+			c.planLine(t, isDeclared(t.id) || isPlanned[t.id])
+			isPlanned[t.id] = true
+		}
+	}
+}
+
+// judgeLine reports whether a dropped line can go. Otherwise, it lists the line.
+func (c *Cleanup) judgeLine(t *thing) bool {
 	why := ""
 	switch {
-	case goesWithFile || c.successors.of(t) != "":
-		return
 	case !c.prunes && !t.isAdopted:
 		why = "its file is still managed"
 	case c.lastWayIn[t]:
 		c.InUse.add(t.Name, noOtherAdministrator)
 		c.edited = append(c.edited, t)
-		return
+		return false
 	case t.isCustom() || !t.isIntactLine():
 		why = "gyrum cannot prove that nobody has changed it"
 	}
@@ -151,14 +180,17 @@ func (c *Cleanup) judgeLine(t *thing) {
 	if why != "" {
 		c.Never.add(t.Name, why)
 		c.edited = append(c.edited, t)
-		return
 	}
+	return why == ""
+}
+
+// planLine plans the removal of a line. isTaken is set if another resource has its id.
+func (c *Cleanup) planLine(t *thing, isTaken bool) {
 	declared := fieldsOf(t.Declared)
 	for _, field := range []string{"match", "after", "before", "create", "validate"} { // match could find the lines of others
 		delete(declared, field)
 	}
-	isSameID := func(other *thing) bool { return other.id == t.id }
-	if line := t.resource().Text("line"); line != "" && (hasID(c.resources)(t.id) || slices.ContainsFunc(c.planned, isSameID)) {
+	if line := t.resource().Text("line"); line != "" && isTaken {
 		delete(declared, "id")
 		declared["key"] = fmt.Sprintf("%.50s-old-%.8s", declared["key"], strings.TrimPrefix(canonical.Digest([]byte(line)), "sha256:"))
 	}
@@ -170,7 +202,7 @@ func (c *Cleanup) judgeLine(t *thing) {
 // isIntactLine reports whether the file has the line or the block exactly once, as gyrum wrote it. Of one with secrets, that is unknown.
 func (t *thing) isIntactLine() bool {
 	r := t.resource()
-	text, err := t.on.read(r.Text("path"))
+	text, err := t.on.sharedText(r.Text("path"))
 	state := partOf(r).Inspect(text)
 	return err == nil && r.Field("secrets") == nil && state.Managed == 1 && state.Same == 1
 }
@@ -178,12 +210,12 @@ func (t *thing) isIntactLine() bool {
 // isInFile reports whether the file may have the text of the line or the block. Another block with the same text does not count.
 func (t *thing) isInFile() bool {
 	r := t.resource()
-	text, err := t.on.read(r.Text("path"))
+	text, err := t.on.sharedText(r.Text("path"))
 	if err != nil {
 		return true
 	}
 	hasMarkers := r.Text("block") == "" || partOf(r).Inspect(text).Managed > 0
-	return hasMarkers && containsLines(text, r.Text("line")+r.Text("block"))
+	return hasMarkers && containsLines(string(text), r.Text("line")+r.Text("block"))
 }
 
 func partOf(r *drift.Resource) lines.AfterBOM {
@@ -191,14 +223,4 @@ func partOf(r *drift.Resource) lines.AfterBOM {
 		return lines.AfterBOM{Part: lines.Block{Name: r.Text("key"), Comment: cmp.Or(r.Text("comment"), "#"), Text: r.Text("block")}}
 	}
 	return lines.AfterBOM{Part: lines.Rule{Line: r.Text("line")}}
-}
-
-// containsLines reports whether a file has a text as whole lines, with any value for each secret in it.
-func containsLines(file []byte, text string) bool {
-	pieces := regexp.MustCompile(`\$\{secret:[^}]*\}`).Split(strings.TrimSuffix(text, "\n"), -1)
-	for i, piece := range pieces {
-		pieces[i] = strings.ReplaceAll(regexp.QuoteMeta(piece), "\n", `\r?\n`)
-	}
-	found, err := regexp.Match(`(?m)^`+strings.Join(pieces, `(?s:.*)`)+`\r?$`, file)
-	return found || err != nil // a block that is too large for a pattern may be there
 }

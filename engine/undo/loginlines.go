@@ -95,7 +95,7 @@ func hasDeclaredKey(users []string, line string, declared func(drift.ThingKind, 
 // hasLine reports whether a line without its indentation is that of a resource, or in its block.
 func hasLine(r *drift.Resource, line string) bool {
 	own := strings.Split(r.Text("line")+r.Text("block"), "\n")
-	return slices.ContainsFunc(own, func(text string) bool { return containsLines([]byte(line), strings.TrimSpace(text)) })
+	return slices.ContainsFunc(own, func(text string) bool { return containsLines(line, strings.TrimSpace(text)) })
 }
 
 // managesLine is like hasLine, but includes the lines that the resource would replace or remove.

@@ -13,11 +13,15 @@ import (
 
 func (t *thing) mountPoint() string { return t.made(drift.LiveMount) }
 
+func mountsAmong(things []*thing) []*thing {
+	return slices.DeleteFunc(slices.Clone(things), func(t *thing) bool { return t.mountPoint() == "" })
+}
+
 // onUnmounted returns why a path cannot be restored: the undo unmounts its file system, so it would be written beneath the mount point.
-func (t *thing) onUnmounted(things []*thing) error {
-	for _, m := range things {
+func (t *thing) onUnmounted(mounts []*thing) error {
+	for _, m := range mounts {
 		at := m.mountPoint()
-		if at != "" && t.Kind.IsPath() && strings.HasPrefix(t.Name+"/", at+"/") && !m.wasMounted() {
+		if t.Kind.IsPath() && strings.HasPrefix(t.Name+"/", at+"/") && !m.wasMounted() {
 			return fmt.Errorf("it is on the file system that is unmounted from %s", at)
 		}
 	}
@@ -75,7 +79,11 @@ func hasPath(things []*thing, name string) bool {
 // declaredBelow returns the path of one of the things that lies below the thing's mount point, or "".
 func (t *thing) declaredBelow(things []*thing) string {
 	at := t.mountPoint()
-	i := slices.IndexFunc(things, func(o *thing) bool { return at != "" && strings.HasPrefix(o.resource().Text("path"), at+"/") })
+	if at == "" {
+		return ""
+	}
+
+	i := slices.IndexFunc(things, func(o *thing) bool { return strings.HasPrefix(o.resource().Text("path"), at+"/") })
 	if i < 0 {
 		return ""
 	}

@@ -97,7 +97,7 @@ func (a Applied) removableIfNamed(c *Cleanup, free []*thing, adopted map[string]
 		copies = append(copies, new(*t))
 	}
 
-	trial := a.newCleanup(c.resources)
+	trial := a.newCleanup(c.on, c.resources)
 	things, lines := withNamed(nil, nil, copies)
 	trial.judge(things, lines, sparing(without(adopted, free), c.declared), unchanged)
 	for _, t := range trial.planned {

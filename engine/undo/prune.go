@@ -52,7 +52,7 @@ func (a Applied) Prune(p Pruning) ([]Removal, error) {
 	}
 	defer a.save(x)
 	f := a.facts()
-	f.realDirs = map[string]string{}
+	defer f.hold()()
 	isPresent := hasID(p.Resources)
 	lastRecords := a.lastRecords()
 	allowsKeptEdit := func(t indexed) bool {
@@ -91,10 +91,8 @@ func (a Applied) Prune(p Pruning) ([]Removal, error) {
 	unchanged, done := host.ContentTest(f.system, a.StateDir)
 	defer done()
 
-	c := &Cleanup{on: f, successors: f.newSuccessors(p.Resources), resources: p.Resources, prunes: true, inApply: true}
-	c.matchesLast = a.IsAsLastDeclared
-	c.lastRecords = lastRecords
-	c.loginFile = a.LoginFile
+	c := a.newCleanup(f, p.Resources)
+	c.prunes, c.inApply, c.lastRecords = true, true, lastRecords
 	things, _ := c.undeclared(logs, a.Types(), declared)
 	if len(keys) > 0 {
 		things = f.withKeys(things, f.managed(logs, a.Types()), keys, a.Types())
@@ -113,6 +111,8 @@ func (p Pruning) narrow(f *facts, all []*thing) []*thing {
 	}
 	spared := p.Spares(earlier)
 	things = slices.DeleteFunc(things, func(t *thing) bool { return spared[t.id] })
+	goes := setOf(things)
+
 	users, err := f.users()
 	var needed []string // homes, mount points, and the files of the units and projects that stay
 	for _, u := range users {
@@ -120,17 +120,27 @@ func (p Pruning) narrow(f *facts, all []*thing) []*thing {
 	}
 	for _, t := range all {
 		needed = append(needed, t.mountPoint())
-		if t.Kind == drift.Unit && !slices.Contains(things, t) {
+		if t.Kind == drift.Unit && !goes[t] {
 			needed = append(needed, unitFiles(t.Name, all)...)
 		}
-		if t.isProject() && t.resource().Text("state") == "up" && !slices.Contains(things, t) {
+		if t.isProject() && t.resource().Text("state") == "up" && !goes[t] {
 			needed = append(needed, pathsWithin(t.resource().Text("path"), all)...)
 		}
 	}
+
+	isNeeded := setOf(needed)
 	return slices.DeleteFunc(things, func(t *thing) bool {
 		mayBeHome := t.Kind == drift.Directory && err != nil
-		return mayBeHome || t.Kind.IsPath() && slices.Contains(needed, t.Name)
+		return mayBeHome || t.Kind.IsPath() && isNeeded[t.Name]
 	})
+}
+
+func setOf[T comparable](list []T) map[T]bool {
+	set := make(map[T]bool, len(list))
+	for _, element := range list {
+		set[element] = true
+	}
+	return set
 }
 
 func pathsWithin(dir string, things []*thing) (paths []string) {
@@ -175,8 +185,22 @@ func (t *thing) isPrunable() bool {
 func (p Pruning) removalsOf(things []*thing, awaitsKeys map[*thing]bool) (removals []Removal) {
 	things = slices.Clone(things)
 	slices.Reverse(things)
-	slices.SortStableFunc(things, func(a, b *thing) int { return cmp.Or(cmp.Compare(turn(b), turn(a)), cmp.Compare(depth(b), depth(a))) })
+	depths := map[*thing]int{}
+	for _, t := range things {
+		depths[t] = depth(t)
+	}
+	slices.SortStableFunc(things, func(a, b *thing) int {
+		return cmp.Or(cmp.Compare(turn(b), turn(a)), cmp.Compare(depths[b], depths[a]))
+	})
+
 	isTaken := hasID(p.Resources)
+	var declaredKeys []string
+	for i := range p.Resources {
+		if baseline.AccessOf(&p.Resources[i]) == baseline.SSHKey {
+			declaredKeys = append(declaredKeys, p.Resources[i].ID)
+		}
+	}
+
 	keys := map[string]bool{}
 	for _, t := range things {
 		r, err := t.takeBack(true)
@@ -196,10 +220,8 @@ func (p Pruning) removalsOf(things []*thing, awaitsKeys map[*thing]bool) (remova
 		}
 		keys[t.id] = true
 		removal := Removal{Key: t.declaredAs, ID: t.declaredID, Declared: r.Declared}
-		for _, key := range p.Resources {
-			if awaitsKeys[t] && baseline.AccessOf(&key) == baseline.SSHKey {
-				removal.Needs = append(removal.Needs, key.ID)
-			}
+		if awaitsKeys[t] {
+			removal.Needs = slices.Clone(declaredKeys)
 		}
 		removals = append(removals, removal)
 	}
@@ -214,9 +236,8 @@ func depth(t *thing) int {
 }
 
 // newCleanup returns a cleanup for a host with these resources.
-func (a Applied) newCleanup(resources []drift.Resource) *Cleanup {
-	c := &Cleanup{on: a.facts(), resources: resources, matchesLast: a.IsAsLastDeclared, lastRecords: a.lastRecords()}
-	c.on.realDirs = map[string]string{}
+func (a Applied) newCleanup(f *facts, resources []drift.Resource) *Cleanup {
+	c := &Cleanup{on: f, resources: resources, matchesLast: a.IsAsLastDeclared, lastRecords: a.lastRecords()}
 	c.loginFile = a.LoginFile
 	c.prunes, c.successors = a.Prunes, c.on.newSuccessors(resources)
 	return c

@@ -22,6 +22,8 @@ func (c *Cleanup) removable(things []*thing, declared func(drift.ThingKind, stri
 	goes := map[*thing]bool{}
 	gone := map[string]bool{}
 	known := c.on.readPackaged(things)
+	kinds := history.KindsNeededBy(c.resources)
+	all := slices.Concat(things, c.kept)
 	// A directory comes after what it contains, and a unit after what brings it.
 	order := slices.SortedStableFunc(slices.Values(things), func(a, b *thing) int {
 		return cmp.Or(cmp.Compare(turn(a), turn(b)), cmp.Compare(len(b.Name), len(a.Name)))
@@ -34,7 +36,7 @@ func (c *Cleanup) removable(things []*thing, declared func(drift.ThingKind, stri
 			if !t.isThere() {
 				continue
 			}
-			list, why = c.judgePart(t, things, declared)
+			list, why = c.judgePart(t, things, all, declared)
 		case drift.User, drift.AccountGroup:
 			list, why = &c.Never, "files may belong to it; declare it absent, and an apply removes it"
 		case drift.File, drift.Directory:
@@ -54,7 +56,7 @@ func (c *Cleanup) removable(things []*thing, declared func(drift.ThingKind, stri
 		if list == nil && t.strategy == drift.Never {
 			list, why = &c.Never, "its type is never cleaned up; declare it absent, and an apply removes it"
 		}
-		t.changesKind = (c.inApply || !c.prunes) && t.Kind.IsPath() && c.on.needsOtherKind(c.resources, t.Name)
+		t.changesKind = (c.inApply || !c.prunes) && t.Kind.IsPath() && c.on.needsOtherKind(kinds, t.Name)
 		if successor := c.successors.of(t); list == nil && successor != "" && !t.changesKind {
 			list, why = &c.InUse, successor+" still needs it"
 		}
@@ -115,7 +117,8 @@ func turn(t *thing) int {
 func (t *thing) isProject() bool { return t.traits != nil && t.makes(drift.LiveComposeProject) }
 
 // judgePart returns why a redeclared resource stays, and the list for it. The list is nil if it can go.
-func (c *Cleanup) judgePart(t *thing, things []*thing, declared func(drift.ThingKind, string) bool) (*Stays, string) {
+// all has the dropped things and the kept ones.
+func (c *Cleanup) judgePart(t *thing, things, all []*thing, declared func(drift.ThingKind, string) bool) (*Stays, string) {
 	if why := c.takeover(t, declared); why != "" {
 		return &c.InUse, why
 	}
@@ -125,13 +128,13 @@ func (c *Cleanup) judgePart(t *thing, things []*thing, declared func(drift.Thing
 	if !t.created {
 		return &c.Never, "it was there before gyrum changed it"
 	}
-	if t.hasBeenDefault(slices.Concat(things, c.kept)) {
+	if t.hasBeenDefault(all) {
 		return &c.InUse, "it has been the default, so a database may need it; declare it absent, and an apply removes it"
 	}
 	if err := t.keptDatabase(things, true); err != nil {
 		return &c.InUse, err.Error()
 	}
-	if database := t.formerDatabase(slices.Concat(things, c.kept)); database != "" {
+	if database := t.formerDatabase(all); database != "" {
 		return &c.InUse, "it has owned the database " + database + ", and may still own tables there; declare it absent, and an apply removes it"
 	}
 	if p := t.declaredBelow(c.kept); p != "" {
@@ -218,7 +221,7 @@ func (c *Cleanup) clientOf(t *thing) string {
 }
 
 func (c *Cleanup) isAsLastDeclared(t *thing) bool {
-	return c.matchesLast != nil && c.matchesLast(t.declaredID, t.Declared)
+	return c.matchesLast != nil && c.matchesLast(c.lastRecords()[t.declaredID].Resource(t.declaredID), t.Declared)
 }
 
 // remainingEntry returns the name of the first entry of a directory that is not among the paths that go, or "".

@@ -21,11 +21,11 @@ import (
 type recordPair struct{ before, after *baseline.Record }
 
 // earlierRecords returns the declarations that the host matched before a run, by id, as far as no later run has replaced them.
-func (a Applied) earlierRecords(f *facts, log *journal.Log) map[string]recordPair {
+func (a Applied) earlierRecords(log *journal.Log) map[string]recordPair {
 	if a.StateDir == "" {
 		return nil
 	}
-	b, err := new(baseline.File).Read(f.system, a.StateDir)
+	b, err := a.readBaseline()
 	if err != nil {
 		return nil // the undo then has no probes, and names every file with secrets
 	}
@@ -41,15 +41,20 @@ func (a Applied) earlierRecords(f *facts, log *journal.Log) map[string]recordPai
 }
 
 // returning returns Result.Returning for the things of a run.
-func (a Applied) returning(f *facts, log *journal.Log, things []*thing, records map[string]recordPair) (lines []string) {
-	keyFiles := f.keyFilesOf(log, a.Types())
+func (a Applied) returning(
+	f *facts, log *journal.Log, things []*thing, records map[string]recordPair, keyFiles map[string]bool,
+) (lines []string) {
+	isRestored := map[string]bool{}
 	for _, t := range things {
+		if t.OldContent() != "" && !t.takenBack {
+			isRestored[t.Name] = true
+		}
 		if t.revokes(keyFiles, a.StateDir) {
 			lines = append(lines, "the access that may have been revoked through "+t.String()+t.lostKeys(a.StateDir))
 		}
 	}
 	for _, file := range a.replacedSecrets(f, log, records) {
-		if slices.ContainsFunc(things, func(t *thing) bool { return t.Name == file && t.OldContent() != "" && !t.takenBack }) {
+		if isRestored[file] {
 			lines = append(lines, "the earlier secret in "+file)
 		}
 	}
@@ -69,13 +74,12 @@ func (t *thing) lostKeys(stateDir string) string {
 // show the lines of such a file, which is private.
 func (result *Result) nameAddedKeys(stateDir string, keyFiles map[string]bool) {
 	for _, t := range result.reverted {
-		at := slices.Index(result.Later, t.Name)
-		if at < 0 || !keyFiles[t.Name] {
+		if !keyFiles[t.Name] {
 			continue
 		}
 
 		old, present, err := t.contents(stateDir)
-		if err == nil {
+		if at := slices.Index(result.Later, t.Name); at >= 0 && err == nil {
 			result.Later[at] += keysOnlyIn(present, old)
 		}
 	}

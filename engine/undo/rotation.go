@@ -15,6 +15,10 @@ import (
 // need. Each line begins with its subject and a colon. items are those of the run. An undo restores the files that have a
 // password, but an account keeps its new one.
 func ExplainRotations(lost []string, items []drift.Item) []string {
+	if len(lost) == 0 || !slices.ContainsFunc(items, func(it drift.Item) bool { return newPassword(it) != "" }) {
+		return lost
+	}
+
 	restored := slices.DeleteFunc(slices.Clone(items), func(it drift.Item) bool { return lineAbout(lost, "file "+declaredPathOf(it)) >= 0 })
 	lost = slices.Clone(lost)
 	for _, w := range RotationWarnings(restored) {
@@ -63,7 +67,14 @@ func RotationWarnings(items []drift.Item) (all []RotationWarning) {
 func (a Applied) mismatched(
 	f *facts, log *journal.Log, things []*thing, records map[string]recordPair, unchanged Unchanged,
 ) []RotationWarning {
-	items := slices.DeleteFunc(slices.Clone(log.Items), func(it drift.Item) bool { return !hasSetPassword(it) })
+	byID, byName := map[string][]*thing{}, map[string][]*thing{}
+	for _, t := range things {
+		if t.OldContent() != "" {
+			byID[t.id], byName[t.Name] = append(byID[t.id], t), append(byName[t.Name], t)
+		}
+	}
+
+	var files []drift.Item
 	for _, it := range log.Items {
 		record := records[it.Resource.ID]
 		keepsSecrets := record.after != nil && record.before.Secrets.Same(record.after.Secrets)
@@ -71,39 +82,54 @@ func (a Applied) mismatched(
 			continue
 		}
 
-		isRestored := func(t *thing) bool {
-			isOfItem := t.id == it.Resource.ID || t.Name == declaredPathOf(it)
-			return isOfItem && t.OldContent() != "" && !t.isAsBefore(unchanged)
+		isRestored := func(t *thing) bool { return !t.isAsBefore(unchanged) }
+		if slices.ContainsFunc(slices.Concat(byID[it.Resource.ID], byName[declaredPathOf(it)]), isRestored) {
+			files = append(files, it)
 		}
-		if slices.ContainsFunc(things, isRestored) {
-			items = append(items, it)
-			items = append(items, a.rotationsAhead(f, log.RunID, it)...)
-		}
+	}
+	if len(files) == 0 {
+		return nil
+	}
+
+	items := passwordsSetIn(log)
+	for i, accounts := range a.rotationsAhead(f, log.RunID, files) {
+		items = append(append(items, files[i]), accounts...)
 	}
 	return RotationWarnings(items)
 }
 
-// rotationsAhead returns the items with which earlier runs have given an account a password that a
-// file has got only in one run, as when an apply has failed between the two.
-func (a Applied) rotationsAhead(f *facts, run string, file drift.Item) (accounts []drift.Item) {
-	hasWritten := func(it drift.Item) bool { return it.Resource.ID == file.Resource.ID && isApplied(it) }
+// rotationsAhead returns, for each of some files, the items with which earlier runs have given an
+// account a password that the file has got only in one run, as when an apply has failed between the
+// two.
+func (a Applied) rotationsAhead(f *facts, run string, files []drift.Item) [][]drift.Item {
+	accounts := make([][]drift.Item, len(files))
+	wasWritten := map[string]bool{}
+	isOpen := func(file drift.Item) bool { return !wasWritten[file.Resource.ID] }
 	visit := func(s journal.Summary, log *journal.Log) bool {
 		if log == nil || s.RunID >= run {
 			return true
 		}
-		if slices.ContainsFunc(log.Items, hasWritten) {
-			return false
-		}
-
 		for _, it := range log.Items {
-			if hasSetPassword(it) && namesSecret(file, newPassword(it)) {
-				accounts = append(accounts, it)
+			if isApplied(it) {
+				wasWritten[it.Resource.ID] = true
 			}
 		}
-		return true
+
+		for _, it := range passwordsSetIn(log) {
+			for i, file := range files {
+				if isOpen(file) && namesSecret(file, newPassword(it)) {
+					accounts[i] = append(accounts[i], it)
+				}
+			}
+		}
+		return slices.ContainsFunc(files, isOpen)
 	}
 	_ = journal.Backward(f.system, a.StateDir, "", visit) // the undone run alone then decides
 	return accounts
+}
+
+func passwordsSetIn(log *journal.Log) []drift.Item {
+	return slices.DeleteFunc(slices.Clone(log.Items), func(it drift.Item) bool { return !hasSetPassword(it) })
 }
 
 func isApplied(it drift.Item) bool { return it.Result != nil && it.Result.Status == drift.Applied }
@@ -156,5 +182,6 @@ func refIn(it drift.Item, field string) string {
 func declaredPathOf(it drift.Item) string { return canonical.Members(it.Declared).Text("path") }
 
 func lineAbout(lines []string, subject string) int {
-	return slices.IndexFunc(lines, func(line string) bool { return strings.HasPrefix(line, subject+": ") })
+	subject += ": "
+	return slices.IndexFunc(lines, func(line string) bool { return strings.HasPrefix(line, subject) })
 }

@@ -77,7 +77,14 @@ func stateBefore(log *journal.Log, it drift.Item) json.RawMessage {
 
 // resource returns the resource as the journal recorded it.
 func (t *thing) resource() *drift.Resource {
-	return &drift.Resource{Type: canonical.Members(t.Declared).Text("type"), Declared: t.Declared, CustomTraits: t.traits}
+	return &drift.Resource{Type: t.typeName(), Declared: t.Declared, CustomTraits: t.traits}
+}
+
+func (t *thing) typeName() string {
+	if t.typ == "" {
+		t.typ = canonical.Members(t.Declared).Text("type")
+	}
+	return t.typ
 }
 
 func (t *thing) isCustom() bool { return strings.HasPrefix(t.id, catalog.OwnPrefix) }

@@ -5,9 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"path"
-	"regexp"
 	"slices"
-	"strings"
 	"sync"
 
 	"gyrum.ai/internal/backend/postgres"
@@ -24,11 +22,14 @@ type successors struct {
 	// paths has the paths that the resources have or make, and all directories above them. units has the units by their own names.
 	paths, units func() map[string]string
 	finder       func() *unitfile.Finder
+	// parts has the lines, blocks and settings by the real path of their file.
+	parts func() map[string][]*filePart
 }
 
 func (f *facts) newSuccessors(resources []drift.Resource) *successors {
 	s := &successors{on: f, resources: slices.DeleteFunc(slices.Clone(resources), func(r drift.Resource) bool { return r.Text("state") == "absent" })}
 	s.paths, s.units = sync.OnceValue(s.findPaths), sync.OnceValue(s.findUnits)
+	s.parts = sync.OnceValue(s.findParts)
 	s.finder = sync.OnceValue(f.unitFinder)
 	return s
 }
@@ -45,20 +46,43 @@ func (s *successors) of(t *thing) string {
 	case t.Kind != "":
 		return ""
 	}
+
 	old := t.builtIn()
+	if old.Traits().Shared {
+		was := s.on.filePartOf(old)
+		return s.firstPartOf(was.file, was.overlaps)
+	}
+	if file := t.keyFile(); file != "" {
+		blob := sshdconfig.KeyBlob(old.Text("key"))
+		return s.firstPartOf(s.on.realPath(file), func(p *filePart) bool { return slices.Contains(blobsIn(p.text), blob) })
+	}
+
 	for i := range s.resources {
-		if r := &s.resources[i]; s.on.overlapInFile(old, r) || isSameRule(old, r) || t.isKeyIn(r) {
+		if r := &s.resources[i]; isSameRule(old, r) {
 			return r.ID
 		}
 	}
 	return ""
 }
 
-// isKeyIn reports whether the thing is an SSH key that a line or a block declares in its file.
-func (t *thing) isKeyIn(r *drift.Resource) bool {
-	file := t.keyFile()
-	return file != "" && r.Traits().Shared && t.on.realPath(r.Text("path")) == t.on.realPath(file) &&
-		slices.Contains(blobsIn(r.Text("line")+r.Text("block")), sshdconfig.KeyBlob(t.resource().Text("key")))
+// firstPartOf returns the id of the first declared part of a file that matches, or "".
+func (s *successors) firstPartOf(file string, matches func(*filePart) bool) string {
+	parts := s.parts()[file]
+	if i := slices.IndexFunc(parts, matches); i >= 0 {
+		return parts[i].id
+	}
+	return ""
+}
+
+func (s *successors) findParts() map[string][]*filePart {
+	parts := map[string][]*filePart{}
+	for i := range s.resources {
+		if r := &s.resources[i]; r.Traits().Shared {
+			p := s.on.filePartOf(r)
+			parts[p.file] = append(parts[p.file], p)
+		}
+	}
+	return parts
 }
 
 // takeover returns how the catalog goes on declaring a dropped thing in another form, or "".
@@ -128,49 +152,9 @@ func heirOf(old *drift.Resource, resources []drift.Resource) (id string, isWhole
 	return postgres.Heir(old, resources)
 }
 
-// overlapInFile reports whether two lines, blocks or settings may be the same text of one file.
-func (f *facts) overlapInFile(old, r *drift.Resource) bool {
-	if !old.Traits().Shared || !r.Traits().Shared || f.realPath(old.Text("path")) != f.realPath(r.Text("path")) {
-		return false
-	}
-	oldText, text := old.Text("line")+old.Text("block"), r.Text("line")+r.Text("block")
-	oldIsSetting, isSetting := old.Traits().Render == drift.RenderEntry, r.Traits().Render == drift.RenderEntry
-	switch {
-	case oldIsSetting && isSetting: // a key of JSON can contain others
-		a, b := settingName(old), settingName(r)
-		return strings.HasPrefix(a, b) || strings.HasPrefix(b, a)
-	case oldIsSetting:
-		return strings.Contains(foldKey(text), foldKey(old.Text("key")))
-	case isSetting:
-		return strings.Contains(foldKey(oldText), foldKey(r.Text("key")))
-	case old.Text("block") != "":
-		return r.Text("line") != "" && containsLines([]byte(oldText), text)
-	}
-	replaces, err := regexp.MatchString(r.Text("match"), oldText)
-	return r.Text("match") != "" && (replaces || err != nil) || containsLines([]byte(text), oldText)
-}
-
-// settingName returns the sections and the key of a setting, each followed by a line feed.
-func settingName(r *drift.Resource) string {
-	sections, isList := fieldsOf(r.Declared)["section"].([]any)
-	if !isList && r.Text("section") != "" {
-		sections = []any{r.Text("section")}
-	}
-	var name strings.Builder
-	for _, part := range append(sections, r.Text("key")) {
-		fmt.Fprintln(&name, part)
-	}
-	return foldKey(name.String())
-}
-
-// foldKey removes the differences of spelling that some programs ignore in keys.
-func foldKey(key string) string {
-	return strings.NewReplacer("-", "", "_", "", " ", "").Replace(strings.ToLower(key))
-}
-
 // isSameRule reports whether two firewall rules differ only in their names.
 func isSameRule(old, r *drift.Resource) bool {
-	if history.KindOf(old) != history.FirewallRule || r.Type != old.Type {
+	if r.Type != old.Type || history.KindOf(old) != history.FirewallRule {
 		return false
 	}
 	a, b := fieldsOf(old.Declared), fieldsOf(r.Declared)

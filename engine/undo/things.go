@@ -20,6 +20,7 @@ type thing struct {
 	on     *facts // of the machine that has it
 	host.Changed
 	id        string        // of its resource
+	typ       string        // caches typeName
 	traits    *drift.Traits // of the resource's type; nil if that is unknown
 	strategy  string        // drift.Restore, Redeclare or Never
 	content   bool          // the run changed its content

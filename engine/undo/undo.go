@@ -88,6 +88,7 @@ func (a Applied) WriteUndo(dir string, log *journal.Log, contents Copies, unchan
 		result.does = redoing
 	}
 	f := a.facts()
+	defer f.hold()()
 	things, restart := result.splitPatch(log, f.thingsOf(log, a.Types(), false, result))
 	things = a.withoutRedirected(f, log, things, result)
 	moveToBindSources(things)
@@ -95,13 +96,14 @@ func (a Applied) WriteUndo(dir string, log *journal.Log, contents Copies, unchan
 	if a.EndsLockout {
 		restart = f.withSSHDReload(things, restart)
 	}
-	records := a.earlierRecords(f, log)
+	records := a.earlierRecords(log)
 	result.probes = probesOf(records, log)
 	err := result.write(f, dir, "The state before run "+log.RunID+".", things, restart, contents, unchanged)
-	result.Returning = a.returning(f, log, result.reverted, records)
+	keyFiles := f.keyFilesOf(log, a.Types())
+	result.Returning = a.returning(f, log, result.reverted, records, keyFiles)
 	result.Edited = a.edited(f, log, result.reverted, unchanged)
 	result.Mismatched = a.mismatched(f, log, result.reverted, records, unchanged)
-	result.nameAddedKeys(a.StateDir, f.keyFilesOf(log, a.Types()))
+	result.nameAddedKeys(a.StateDir, keyFiles)
 	return result, err
 }
 
@@ -132,7 +134,13 @@ func (result *Result) write(f *facts, dir, description string, things, readers [
 	unpacked, owners := newArchives(things), f.newOwnerNames(things)
 	steps := map[*thing]compileStep{}
 	keptKeys := keptKeysOf(things, contents)
+	hasID := map[string]bool{}
+	mounts := mountsAmong(things)
+	earlierMounts := mounts
 	for i, t := range slices.Backward(things) {
+		if t.mountPoint() != "" {
+			earlierMounts = earlierMounts[:len(earlierMounts)-1]
+		}
 		if step, found := compileStepOf(t); found && result.does != cleaning {
 			steps[t] = step
 			continue
@@ -163,10 +171,10 @@ func (result *Result) write(f *facts, dir, description string, things, readers [
 		if err == nil {
 			isRemoval := r.Declared["state"] == "absent"
 			if !isRemoval {
-				err = t.onUnmounted(things)
+				err = t.onUnmounted(mounts)
 			}
 			if err == nil {
-				err = t.afterUnmount(things[:i])
+				err = t.afterUnmount(earlierMounts)
 			}
 			if err != nil && (isRemoval || t.Kind == drift.Directory) { // it is out of reach, and no file is missing
 				result.Impossible = append(result.Impossible, t.String()+": "+err.Error())
@@ -192,9 +200,12 @@ func (result *Result) write(f *facts, dir, description string, things, readers [
 		if !hasSuccessor && t.changedSince(unchanged) && !t.isAsBefore(unchanged) {
 			result.Later = append(result.Later, strings.TrimPrefix(t.String(), "file "))
 		}
-		if t.Kind == "" && slices.ContainsFunc(resources, func(other map[string]any) bool { return other["id"] == t.Name }) {
+		if t.Kind == "" && hasID[t.Name] {
 			r.Declared["name"] = fmt.Sprintf("%s-%d", r.Declared["name"], i) // an earlier key of the same resource
 			delete(r.Declared, "id")
+		}
+		if id, ok := r.Declared["id"].(string); ok {
+			hasID[id] = true
 		}
 		if p, ok := r.Declared["path"].(string); ok {
 			restored[p] = true
