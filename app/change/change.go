@@ -177,6 +177,7 @@ type Runner struct {
 
 // Do executes a request. The outcome is never nil. exit.Split returns the exit code of the error.
 func (r Runner) Do(ctx context.Context, q Request) (*Outcome, error) {
+	defer journal.Remember()()
 	r.typesFrom, _ = filepath.EvalSymlinks(r.Config.Catalog) // an undo needs no catalog
 	run := &run{Runner: r, Request: q, state: local.State(r.Config.StateDir)}
 	run.Config.KeepDropped = r.Config.KeepDropped || q.Kind == Cleanup || q.Kind == Patch

@@ -2,7 +2,6 @@ package change
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
@@ -98,20 +97,17 @@ func (r *run) writeCleanup(ctx context.Context, dir string) (*undo.Cleanup, undo
 
 // applies reads all recorded applies, the oldest first.
 func (r *run) applies() ([]*journal.Log, error) {
-	runs, err := journal.List(local.FS(), r.Config.StateDir)
+	var logs []*journal.Log
+	err := journal.Backward(local.FS(), r.Config.StateDir, "", func(s journal.Summary, log *journal.Log) bool {
+		if hasExecuted(s) {
+			logs = append(logs, log)
+		}
+		return true
+	})
 	if err != nil {
 		return nil, local.Hint(err)
 	}
-	var logs []*journal.Log
-	for _, s := range runs {
-		if !hasExecuted(s) {
-			continue
-		}
-		log, err := journal.Read(local.FS(), r.Config.StateDir, s.RunID)
-		if err != nil {
-			return nil, fmt.Errorf("run %s: %w", s.RunID, err)
-		}
-		logs = append(logs, log)
-	}
+
+	slices.Reverse(logs)
 	return logs, nil
 }

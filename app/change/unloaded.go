@@ -16,9 +16,16 @@ func (r *run) addUnloadedInputs(log *journal.Log) error {
 		return nil
 	}
 
+	isBegun := map[int]bool{}
+	for _, record := range log.Records {
+		if record.Intent != nil {
+			isBegun[record.Intent.Item] = true
+		}
+	}
+
 	var triggered []drift.Item
 	for i, it := range log.Items {
-		if log.Intent(i) != nil {
+		if isBegun[i] {
 			triggered = append(triggered, it)
 		}
 	}

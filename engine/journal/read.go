@@ -17,7 +17,8 @@ import (
 // ErrNoRun is wrapped by the error for a run that is not in the journal.
 var ErrNoRun = errors.New("no such run")
 
-// Log is one run as the journal records it.
+// Log is one run as the journal records it. A caller may change its fields, its items, its start and
+// its effects. It shares all else with other logs of the run.
 type Log struct {
 	RunID   string
 	Records []Record
@@ -79,11 +80,15 @@ func read(runs fsys.ReadDir, id string) (*Log, error) {
 	if err != nil {
 		return nil, err
 	}
-	run := decodeRun(raw)
-	log := &Log{RunID: id, Damage: damageOf(id, run)}
-	for _, line := range run.lines {
-		if line.ok {
-			log.Records = append(log.Records, line.Record)
+
+	run := recent.decode(id, raw)
+	log := &Log{RunID: id, Records: slices.Clone(run.records), Damage: slices.Clone(run.damage)}
+	for i := range log.Records {
+		switch rec := &log.Records[i]; {
+		case rec.Start != nil:
+			rec.Start = new(*rec.Start)
+		case rec.Effect != nil:
+			rec.Effect = new(*rec.Effect)
 		}
 	}
 	log.assemble()
@@ -148,9 +153,6 @@ func (l *Log) assemble() {
 			for len(l.Items) < rec.Plan.First {
 				l.Items = append(l.Items, drift.Item{})
 			}
-			for i, it := range rec.Plan.Items {
-				rec.Plan.Items[i].ChangedInputs = rec.Plan.Inputs[it.Resource.ID]
-			}
 			l.Items = append(l.Items[:rec.Plan.First], rec.Plan.Items...)
 		case rec.Intent != nil:
 			open[rec.Intent.Item] = drift.Interrupted{RunID: l.RunID, Resource: rec.Intent.Resource, Verb: rec.Intent.Action.Verb}
@@ -184,11 +186,13 @@ func (l *Log) item(index int) *drift.Item {
 
 // Before returns what the run first observed of a resource that it changed. Usually, that was before any of its actions.
 func (l *Log) Before(id string) json.RawMessage {
-	for _, rec := range l.Records {
-		if rec.Plan == nil {
+	for i := range l.Records {
+		plan := l.Records[i].Plan
+		if plan == nil {
 			continue
 		}
-		for _, it := range rec.Plan.Items {
+		for j := range plan.Items {
+			it := &plan.Items[j]
 			// An error without an observation does not mean that there was nothing.
 			if it.Resource.ID == id && (it.Severity != drift.SeverityError || len(it.Observed) > 0 && string(it.Observed) != "null") {
 				return it.Observed
@@ -212,9 +216,9 @@ func (l *Log) Effects(item int) []Effect {
 
 // Intent returns the record that was written before an item's action, nil if the action never began.
 func (l *Log) Intent(item int) *Intent {
-	for _, rec := range l.Records {
-		if rec.Intent != nil && rec.Intent.Item == item {
-			return rec.Intent
+	for i := range l.Records {
+		if intent := l.Records[i].Intent; intent != nil && intent.Item == item {
+			return intent
 		}
 	}
 	return nil

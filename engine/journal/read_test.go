@@ -60,3 +60,40 @@ func TestAGapBeforeAPlanIsNoLargerThanTheFileAllows(t *testing.T) {
 		})
 	}
 }
+
+func TestARunIsDecodedAgainOnlyIfItsFileHasChanged(t *testing.T) {
+	defer Remember()()
+	m := newModel(t)
+	run := m.begin()
+	if err := run.Plan(Plan{Pass: 1, Items: []drift.Item{{Resource: drift.ResourceRef{ID: "file:/a"}}}}); err != nil {
+		t.Fatal(err)
+	}
+	m.act(run, 0, "file:/a", false)
+	if err := run.End(End{}); err != nil {
+		t.Fatal(err)
+	}
+
+	read := func() *Log {
+		log, err := Read(m.fs, stateDir, run.ID())
+		if err != nil {
+			t.Fatal(err)
+		}
+		return log
+	}
+
+	first := read()
+	first.Start.Host = "renamed"
+	first.Items[0].Resource.ID = "file:/renamed"
+	second := read()
+	if second.End != first.End {
+		t.Error("the run was decoded twice")
+	}
+	if second.Start.Host == "renamed" || second.Items[0].Resource.ID != "file:/a" {
+		t.Error("the changes of one log are in another")
+	}
+
+	m.set(run.ID(), bytes.Replace(m.bytes(run.ID()), []byte("file:/a"), []byte("file:/b"), 1))
+	if len(read().Damage) == 0 {
+		t.Error("the changed run is not reported as damaged")
+	}
+}
