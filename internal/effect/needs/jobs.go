@@ -1,6 +1,7 @@
 package needs
 
 import (
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -62,7 +63,13 @@ func (v *Survey) jobsNaming(res *drift.Resource, gone bool) (found []string) {
 	case !kind.IsPath():
 		return nil
 	}
-	for file, paths := range v.jobPaths() {
+
+	jobs := v.jobPaths()
+	if kind != drift.Package && v.jobPlaces[merged(name)] == "" {
+		return nil
+	}
+
+	for file, paths := range jobs {
 		if i := slices.IndexFunc(paths, removes); i >= 0 && !removes(file) {
 			found = append(found, livestate.Shown(file)+" (a job uses "+livestate.Shown(paths[i])+")")
 		}
@@ -107,6 +114,8 @@ func (v *Survey) jobPaths() map[string][]string {
 			v.jobs[file] = pathsInScript(text)
 		}
 	}
+
+	v.jobPlaces = indexPaths(slices.Concat(slices.Collect(maps.Values(v.jobs))...))
 	return v.jobs
 }
 

@@ -27,15 +27,40 @@ type Survey struct {
 	services []Service
 	// required and used cache requiredBy and paths by the service's name, because a plan can remove thousands of files.
 	required, used map[string][]string
+	// below caches the indexes of those lists.
+	below map[pathList]firstPaths
 	// changing caches mayChange.
 	changing map[string]bool
-	// jobs caches jobPaths.
-	jobs map[string][]string
+	// jobs caches jobPaths, and jobPlaces has the places that these paths are at or below.
+	jobs      map[string][]string
+	jobPlaces firstPaths
 }
 
 // NewSurvey reads the services of a host.
 func NewSurvey(h Host) *Survey {
-	return &Survey{host: h, services: Services(h), required: map[string][]string{}, used: map[string][]string{}}
+	return &Survey{
+		host: h, services: Services(h),
+		required: map[string][]string{}, used: map[string][]string{}, below: map[pathList]firstPaths{},
+	}
+}
+
+// pathList names the required paths of a service, or all that it uses.
+type pathList struct {
+	service    string
+	isRequired bool
+}
+
+// firstPaths has the first of some paths that is at or below a place, by the merged name of that.
+type firstPaths map[string]string
+
+func indexPaths(paths []string) firstPaths {
+	first := firstPaths{}
+	for _, p := range paths {
+		for at := merged(p); first[at] == "" && at != "."; at = path.Dir(at) {
+			first[at] = p
+		}
+	}
+	return first
 }
 
 // Warning names the services and jobs that need what a resource removes, or returns "". If it is gone already, only what keeps systemd from
@@ -78,9 +103,9 @@ func (v *Survey) test(res *drift.Resource, gone bool) func(Service) string {
 	case kind == drift.Unit && !gone:
 		return func(s Service) string { return s.requires(name) }
 	case (kind == drift.File || kind == drift.Directory) && !res.Traits().Shared:
-		return func(s Service) string { return v.usesPath(s, name, gone) }
+		return v.usesPath(name, gone)
 	case livestate.IsMount(res) && !gone:
-		return func(s Service) string { return v.usesPath(s, res.Text("path"), false) }
+		return v.usesPath(res.Text("path"), false)
 	case slices.Contains(res.Traits().Restores, "successor"):
 		return func(s Service) string { return v.usesLocale(s, res.Text("name"), gone) }
 	}
@@ -143,21 +168,27 @@ func (v *Survey) requiredBy(s Service) []string {
 	return required
 }
 
-func (v *Survey) usesPath(s Service, removed string, gone bool) string {
-	if d, _ := unitfile.DefinitionAt(removed); !gone && s.File == "" && !d.DropIn && unitfile.Defines(removed, s.Name) {
-		return "this is its unit file"
-	}
-	paths := v.requiredBy(s)
-	if !gone {
-		paths = v.paths(s)
-	}
-	removed = merged(removed)
-	for _, p := range paths {
-		if subpath.Within(merged(p), removed) {
+// usesPath is test for a path.
+func (v *Survey) usesPath(removed string, gone bool) func(Service) string {
+	definition, _ := unitfile.DefinitionAt(removed)
+	place := merged(removed)
+	return func(s Service) string {
+		if !gone && s.File == "" && !definition.DropIn && unitfile.Defines(removed, s.Name) {
+			return "this is its unit file"
+		}
+
+		list := pathList{service: s.Name, isRequired: gone}
+		if v.below[list] == nil && gone {
+			v.below[list] = indexPaths(v.requiredBy(s))
+		} else if v.below[list] == nil {
+			v.below[list] = indexPaths(v.paths(s))
+		}
+
+		if p := v.below[list][place]; p != "" {
 			return "it uses " + livestate.Shown(p)
 		}
+		return ""
 	}
-	return ""
 }
 
 // merged returns the one name of a path on a host with a merged /usr.

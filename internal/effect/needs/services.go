@@ -10,7 +10,6 @@ import (
 	"strconv"
 	"strings"
 
-	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/format/unitfile"
 	"gyrum.ai/internal/manifest/declares"
 	"gyrum.ai/internal/system/livestate"
@@ -38,11 +37,12 @@ func Services(h livestate.Host) []Service {
 			processes[name] = append(processes[name], process)
 		}
 	}
+	isStopped := stoppedUnits(h)
 	links, _ := h.Glob("/etc/systemd/system/*.wants/*")
 	required, _ := h.Glob("/etc/systemd/system/*.requires/*")
 	for _, link := range append(links, required...) {
 		name := path.Base(link)
-		if slices.Contains([]string{".service", ".timer", ".socket", ".path"}, path.Ext(name)) && !isStopped(h, name) {
+		if slices.Contains([]string{".service", ".timer", ".socket", ".path"}, path.Ext(name)) && !isStopped[name] {
 			name = strings.TrimSuffix(name, path.Ext(name)) + ".service"
 			if processes[name] == nil {
 				processes[name] = []string{}
@@ -54,7 +54,7 @@ func Services(h livestate.Host) []Service {
 	units := livestate.DeclaredUnits(h)
 	for _, name := range slices.Sorted(maps.Keys(processes)) {
 		// The units of gyrum run this very plan.
-		if isStopped(h, name) || strings.HasPrefix(name, "gyrum-") {
+		if isStopped[name] || strings.HasPrefix(name, "gyrum-") {
 			continue
 		}
 		service := describe(units, name)
@@ -75,12 +75,16 @@ func describe(units *unitfile.Finder, name string) Service {
 	return service
 }
 
-// isStopped reports whether the catalog stops a unit, and does not enable it.
-func isStopped(h livestate.Host, unit string) bool {
-	return slices.ContainsFunc(h.Resources(), func(res *drift.Resource) bool {
-		_, name := res.Owned()
-		return name == unit && declares.StaysStopped(res)
-	})
+// stoppedUnits returns the units that the catalog stops, and does not enable.
+func stoppedUnits(h livestate.Host) map[string]bool {
+	stopped := map[string]bool{}
+	for _, res := range h.Resources() {
+		if declares.StaysStopped(res) {
+			_, name := res.Owned()
+			stopped[name] = true
+		}
+	}
+	return stopped
 }
 
 // values returns the words of the settings with a key.
