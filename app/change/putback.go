@@ -128,7 +128,9 @@ func (r *run) applyReturn(ctx context.Context, seen *results, isChosen func(drif
 	}
 	defer os.RemoveAll(dir)
 	hasContent, done := host.ContentTest(r.files(), r.Config.StateDir)
-	written, err := r.applied(types).WriteReturn(dir, failed.Log, r.copies(failed.Log), hasContent)
+	copies, closeCopies := r.copies(failed.Log)
+	written, err := r.applied(types).WriteReturn(dir, failed.Log, copies, hasContent)
+	closeCopies()
 	done()
 	if err != nil {
 		return err

@@ -224,7 +224,9 @@ func (r *run) writeUndo(dir string, run *local.Run) (*undo.Result, error) {
 	}
 	hasContent, done := host.ContentTest(r.files(), r.Config.StateDir)
 	defer done()
-	result, err := applied.WriteUndo(dir, run.Log, r.copies(run.Log), hasContent)
+	copies, closeCopies := r.copies(run.Log)
+	defer closeCopies()
+	result, err := applied.WriteUndo(dir, run.Log, copies, hasContent)
 	if err != nil {
 		return nil, err
 	}
@@ -236,21 +238,23 @@ func (r *run) applied(types []drift.Type) undo.Applied {
 	return undo.Applied{StateDir: r.Config.StateDir, Types: func() []drift.Type { return types }, Machine: r.Config.Machine}
 }
 
-// copies returns the contents that a run has replaced.
-func (r *run) copies(log *journal.Log) undo.Copies {
+// copies returns the contents that a run has replaced. Call done afterwards.
+func (r *run) copies(log *journal.Log) (copies undo.Copies, done func()) {
 	paths := map[string]string{}
 	for _, record := range log.Records {
 		if record.Effect != nil {
 			paths[record.Effect.Before] = record.Effect.Target
 		}
 	}
+
+	copyTo, done := host.ContentCopier(r.files())
 	return func(digest string, w io.Writer) (string, error) {
 		private := host.KeptPrivately(r.Config.StateDir, digest)
 		if private != "" {
 			w = io.Discard
 		}
-		return private, host.CopyContent(r.files(), r.Config.StateDir, paths[digest], digest, w)
-	}
+		return private, copyTo(r.Config.StateDir, paths[digest], digest, w)
+	}, done
 }
 
 // types returns the resource types that the program was built with.

@@ -153,8 +153,12 @@ func (w *Writer) stageFiles(ctx context.Context, batch *files.Batch, changes []*
 		own.Fence, own.Label = w.own.Fence, nil
 		eachPossible(changes, func(c *change) { c.err = w.stageFile(ctx, batch, own, c) })
 	}
-	if slices.ContainsFunc(changes, func(c *change) bool { return c.file.when != staged || c.file.with != nil }) {
-		stage(batch, changes) // one can need another
+	mayNeedOther := func(c *change) bool {
+		removesOneFile := c.Name == "file_remove" && !c.file.final
+		return (c.file.when != staged && !removesOneFile) || c.file.with != nil
+	}
+	if slices.ContainsFunc(changes, mayNeedOther) {
+		stage(batch, changes)
 		return
 	}
 	size := max(share, 1+(len(changes)-1)/runtime.GOMAXPROCS(0))
@@ -243,11 +247,14 @@ func (w *Writer) stageFile(ctx context.Context, batch *files.Batch, own files.Wr
 	default:
 		// An undo does not trust a set-id program that another user has owned, so it needs the content to restore one, such as sudo.
 		givesProgramAway := w.r.cfg.Unconfirmed && c.Name == "file_owner" && s.Kind == fsys.KindFile && s.Mode&0o6000 != 0
+		var old *oldFile
 		if f.content || givesProgramAway {
-			if c.Before, err = w.digestOfFound(c.Target, s); err != nil {
+			if old = w.readOld(c.Target, s); old != nil {
+				c.Before = old.digest
+			} else if c.Before, err = w.digestOfFound(c.Target, s); err != nil {
 				return err
 			}
-			err = w.keepContent(own, c.Target, s, c.Before)
+			err = w.keepContent(own, c.Target, s, c.Before, old)
 			if err != nil {
 				return err
 			}
@@ -255,9 +262,12 @@ func (w *Writer) stageFile(ctx context.Context, batch *files.Batch, own files.Wr
 		if givesProgramAway && !f.content {
 			c.After = c.Before
 		}
-		if f.final {
+		switch {
+		case f.final:
 			w.keepTree(c.Effect)
-		} else {
+		case old != nil:
+			c.Was = old.place
+		default:
 			c.Was = w.placeOf(c.Target, s, c.Before)
 		}
 	}

@@ -42,9 +42,12 @@ func (p *Pruner) observeEarlier(ctx context.Context, earlier []drift.Resource) [
 	if len(earlier) == 0 {
 		return nil
 	}
-	others := slices.DeleteFunc(slices.Clone(p.Target.Resources), func(r drift.Resource) bool {
-		return slices.ContainsFunc(earlier, func(old drift.Resource) bool { return old.ID == r.ID })
-	})
+
+	isEarlier := map[string]bool{}
+	for i := range earlier {
+		isEarlier[earlier[i].ID] = true
+	}
+	others := slices.DeleteFunc(slices.Clone(p.Target.Resources), func(r drift.Resource) bool { return isEarlier[r.ID] })
 	reader := p.NewReader(append(others, earlier...))
 	defer reader.CloseFolders()
 	observer := p.Observer(ctx, reader)

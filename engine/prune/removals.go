@@ -215,7 +215,7 @@ func (p *Pruner) resourceOf(removal undo.Removal, roles []string) (drift.Resourc
 	if err != nil {
 		return drift.Resource{}, false
 	}
-	_, decoded, err := p.Catalog.DecodeOwnRole(string(manifest))
+	_, decoded, err := p.Catalog.DecodeOwnJSON(manifest)
 	if err != nil || len(decoded) != 1 || !p.MayUse(decoded[0].Type) {
 		return drift.Resource{}, false
 	}

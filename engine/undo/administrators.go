@@ -75,7 +75,9 @@ func (l *logins) lastWayIn(things []*thing, declared []drift.Resource, countsNew
 // LastLogins returns the ids of those removals that an administrator may need, if none is known to
 // be able to log in after all of them.
 func (a Applied) LastLogins(going []drift.Resource) map[string]bool {
-	after := a.facts().logins().newLosses()
+	f := a.facts()
+	defer f.hold()()
+	after := f.logins().newLosses()
 	for i := range going {
 		after.add(&going[i])
 	}

@@ -7,6 +7,7 @@ import (
 	"gyrum.ai/engine/baseline"
 	"gyrum.ai/engine/journal"
 	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/history"
 )
 
 // Cleanup says what a cleanup removes and what it leaves.
@@ -79,8 +80,13 @@ func (c *Cleanup) judge(things, lines []*thing, declared func(drift.ThingKind, s
 	going := slices.DeleteFunc(slices.Concat(things, lines), func(t *thing) bool { return !t.created })
 	if len(going) > 0 {
 		c.awaitsKeys = c.on.logins().lastWayIn(going, c.resources, false)
-		c.lastWayIn = c.on.logins().lastWayIn(going, c.resources, c.inApply)
+		c.lastWayIn = c.awaitsKeys
 	}
+	isKey := func(r drift.Resource) bool { return history.KindOf(&r) == history.SSHKey }
+	if len(going) > 0 && c.inApply && slices.ContainsFunc(c.resources, isKey) {
+		c.lastWayIn = c.on.logins().lastWayIn(going, c.resources, true)
+	}
+
 	c.planned = c.removable(things, declared, unchanged)
 	c.judgeLines(lines)
 }

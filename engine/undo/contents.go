@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"path"
 	"path/filepath"
 	"strings"
@@ -42,10 +41,7 @@ func (t *thing) lostInCopy(r *reversal.Restored) string {
 func (result *Result) addContent(dir string, number int, r *reversal.Restored, contents Copies) error {
 	name := fmt.Sprintf("%d-%s", number, path.Base(r.Declared["path"].(string)))
 	file := filepath.Join(dir, "host-roles", result.roleOf(drift.File, nil), "files", name)
-	if err := write(file, nil); err != nil {
-		return err
-	}
-	f, err := os.OpenFile(file, os.O_WRONLY, 0)
+	f, err := create(file)
 	if err != nil {
 		return err
 	}

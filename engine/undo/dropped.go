@@ -107,6 +107,7 @@ type Left struct {
 
 // Leftovers is like Dropped, with more details.
 func (a Applied) Leftovers(hostName string, resources []drift.Resource, declared func() func(drift.ThingKind, string) bool) (Left, error) {
+	defer journal.Remember()()
 	adopted, err := a.droppedAdopted(hostName, hasID(resources), declared)
 	if err != nil {
 		return Left{}, err
@@ -186,12 +187,17 @@ func (a Applied) Forget(c *Cleanup) error {
 	if err != nil {
 		return err
 	}
+
+	release := c.on.hold()
 	for _, t := range slices.Concat(c.planned, c.edited, c.leftovers, c.staying) {
-		if entry, found := x.Things[t.indexKey()]; found {
+		key := t.indexKey()
+		if entry, found := x.Things[key]; found {
 			entry.Listed = true
-			x.Things[t.indexKey()] = entry
+			x.Things[key] = entry
 		}
 	}
+	release()
+
 	for key, entry := range x.Things { // an apply may have restarted an adopted unit
 		if entry.Kind == drift.Unit && slices.Contains(c.adopted, entry.ID) {
 			entry.Listed = true

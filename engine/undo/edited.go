@@ -70,20 +70,20 @@ func (h timeline) isEdited(unchanged Unchanged) bool {
 
 func (h timeline) hasOtherContent(unchanged Unchanged) bool {
 	first, last := h[0], h[len(h)-1]
-	if first.Kind != drift.File || !first.content || first.isAsBefore(unchanged) {
+	if first.Kind != drift.File || !first.content {
 		return false
 	}
 
 	for _, digest := range h.ownContents() {
 		isSame, err := unchanged(first.Name, digest)
 		if err != nil { // it may be too large for a digest
-			return first.on.hasNewerFile(first.Name, last.at.Add(time.Millisecond))
+			return !first.isAsBefore(unchanged) && first.on.hasNewerFile(first.Name, last.at.Add(time.Millisecond))
 		}
 		if isSame {
 			return false
 		}
 	}
-	return true
+	return !first.isAsBefore(unchanged)
 }
 
 // ownContents returns the digests of the contents that have no manual edit. A run that changes only

@@ -5,9 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"math"
 	"path"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -41,9 +43,10 @@ type facts struct {
 	users  func() ([]passwd.User, error)
 	groups func() ([]passwd.Group, error)
 	logins func() *logins
-	// openDirs, realDirs and sharedTexts are nil except during hold. realDirs caches realPath by
+	own    files.Tree
+	// copyContent, realDirs and sharedTexts are nil except during hold. realDirs caches realPath by
 	// directory, and sharedTexts the results of sharedText.
-	openDirs    *files.DirCache
+	copyContent func(stateDir, file, digest string, w io.Writer) error
 	realDirs    map[string]string
 	sharedTexts map[string][]byte
 	// removedDirs has the directories that have become symlinks, each with the last run that
@@ -56,6 +59,7 @@ func factsOf(machine Machine) *facts {
 	if machine != nil {
 		f.system = machine.Reading().FS
 	}
+	f.own = files.Own(f.system)
 	f.users = sync.OnceValues(func() ([]passwd.User, error) { return parsed(f, passwd.UsersFile, passwd.ParseUsers) })
 	f.groups = sync.OnceValues(func() ([]passwd.Group, error) { return parsed(f, passwd.GroupsFile, passwd.ParseGroups) })
 	f.logins = sync.OnceValue(f.readLogins)
@@ -75,17 +79,29 @@ func (a Applied) stateFS() fsys.FS {
 // hold lets the facts look up each directory once, until release is called. The caller must not
 // change the host in between.
 func (f *facts) hold() (release func()) {
-	f.openDirs, f.realDirs, f.sharedTexts = &files.DirCache{}, map[string]string{}, map[string][]byte{}
+	copyContent, closeCopies := host.ContentCopier(f.system)
+	f.own.DirCache, f.copyContent = &files.DirCache{}, copyContent
+	f.realDirs, f.sharedTexts = map[string]string{}, map[string][]byte{}
+
 	return func() {
-		f.openDirs.Forget()
-		f.openDirs, f.realDirs, f.sharedTexts = nil, nil, nil
+		closeCopies()
+		f.own.DirCache.Forget()
+		f.own.DirCache, f.copyContent, f.realDirs, f.sharedTexts = nil, nil, nil, nil
 	}
 }
 
-func (f *facts) tree() files.Tree {
-	tree := files.Own(f.system)
-	tree.DirCache = f.openDirs
-	return tree
+func (f *facts) tree() files.Tree { return f.own }
+
+// oldContent returns the kept copy of what a file had.
+func (f *facts) oldContent(stateDir, file, digest string) (string, error) {
+	var old strings.Builder
+	var err error
+	if f.copyContent != nil {
+		err = f.copyContent(stateDir, file, digest, &old)
+	} else {
+		err = host.CopyContent(f.system, stateDir, file, digest, &old)
+	}
+	return old.String(), err
 }
 
 // read returns the content of the regular file to which a path leads, or nil if there is none.

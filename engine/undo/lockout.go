@@ -34,6 +34,7 @@ func (a Administrators) CanLogIn() bool { return a.read().hasWayIn() }
 // resources, as far as these take access away.
 func (a Administrators) AreLockedOut(acting []drift.Resource) bool {
 	after := a.read()
+	defer after.on.hold()()
 	after.addActions(acting)
 	return after.isProvablyClosed()
 }
@@ -42,6 +43,7 @@ func (a Administrators) AreLockedOut(acting []drift.Resource) bool {
 // which provably no administrator can log in, although one can now.
 func (a Administrators) LastWayIn(acting []drift.Resource) (ids []string) {
 	now := a.read()
+	defer now.on.hold()()
 	after := now.newLosses()
 	revoking := after.addActions(acting)
 	if len(revoking) == 0 || !after.isProvablyClosed() || !now.hasWayIn() {
@@ -73,16 +75,17 @@ func (l losses) hasWayIn() bool {
 // take SSH keys or sudo rules.
 func (l *losses) addActions(acting []drift.Resource) (revoking []*drift.Resource) {
 	l.blobs = map[string]bool{}
+	loginFiles := slices.AppendSeq(slices.Collect(maps.Keys(l.keyOwners())), maps.Keys(l.sudoers))
 	for i := range acting {
 		r := &acting[i]
-		if l.addAction(r) {
+		if l.addAction(r, loginFiles) {
 			revoking = append(revoking, r)
 		}
 	}
 	return revoking
 }
 
-func (l losses) addAction(r *drift.Resource) (revokes bool) {
+func (l losses) addAction(r *drift.Resource, loginFiles []string) (revokes bool) {
 	kind, name := r.Owned()
 	isAbsent := r.Text("state") == "absent"
 	if !kind.IsPath() {
@@ -95,7 +98,7 @@ func (l losses) addAction(r *drift.Resource) (revokes bool) {
 	name = l.on.realPath(name)
 	switch {
 	case isAbsent:
-		for _, file := range slices.AppendSeq(slices.Collect(maps.Keys(l.keyOwners())), maps.Keys(l.sudoers)) {
+		for _, file := range loginFiles {
 			if subpath.Within(file, name) && l.on.mayExist(file) {
 				l.ofFile[file] = append(l.ofFile[file], r)
 				revokes = true

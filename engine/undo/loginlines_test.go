@@ -76,7 +76,7 @@ func TestAGrantForAllTablesKeepsItsPrivileges(t *testing.T) {
 		`"role":"s","objects":"tables","privileges":["SELECT"]`:                      {},
 	} {
 		c := &Cleanup{on: old.on, resources: []drift.Resource{grant(fields)}}
-		list, why := c.judgePart(old, nil, func(drift.ThingKind, string) bool { return false })
+		list, why := c.judgePart(old, nil, nil, func(drift.ThingKind, string) bool { return false })
 		_, isWhole := heirOf(old.builtIn(), c.resources)
 		if (list != nil) != want.stays || isWhole != want.isWhole {
 			t.Errorf("%s: %q, %v, want %+v", fields, why, isWhole, want)

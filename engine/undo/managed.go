@@ -34,7 +34,7 @@ func (t *thing) key() string {
 
 // managed returns what the runs changed. It notes for each thing whether gyrum created it, and whether it has removed it.
 func (f *facts) managed(logs []*journal.Log, types []drift.Type) []*thing {
-	var order []string
+	var order, sshKeys []string
 	known := map[string]*thing{}
 	undone := undoneRuns(logs)
 	for _, log := range logs {
@@ -58,8 +58,11 @@ func (f *facts) managed(logs []*journal.Log, types []drift.Type) []*thing {
 			if known[key] == nil {
 				order = append(order, key)
 			}
+			if t.isKey() && !slices.Contains(sshKeys, key) {
+				sshKeys = append(sshKeys, key)
+			}
 			if IsUndo(log) && t.Kind == drift.File && t.content {
-				forgetKeys(known, order, t)
+				forgetKeys(known, sshKeys, t)
 			}
 			if t.pruned && !isPart {
 				t.after = t.OldContent() // it was judged to be gyrum's, also if it is a kept edit

@@ -118,9 +118,22 @@ func without(adopted map[string]baseline.Thing, things []*thing) map[string]base
 // withNamed returns the dropped things and lines of the journal together with some adopted ones,
 // which replace what the journal says about them.
 func withNamed(things, lines, named []*thing) (allThings, allLines []*thing) {
-	for _, t := range named {
-		isSame := func(other *thing) bool { return other.id == t.id || other.indexKey() == t.indexKey() }
-		things, lines = slices.DeleteFunc(things, isSame), slices.DeleteFunc(lines, isSame)
+	if len(named) == 0 {
+		return things, lines
+	}
+
+	ids, keys := map[string]bool{}, map[string]bool{}
+	isReplaced := func(t *thing) bool { return ids[t.id] || keys[t.indexKey()] }
+	var last []*thing // of those that are the same
+	for _, t := range slices.Backward(named) {
+		if !isReplaced(t) {
+			last = append(last, t)
+		}
+		ids[t.id], keys[t.indexKey()] = true, true
+	}
+
+	things, lines = slices.DeleteFunc(things, isReplaced), slices.DeleteFunc(lines, isReplaced)
+	for _, t := range slices.Backward(last) {
 		if t.traits.Render == drift.RenderLines {
 			lines = append(lines, t)
 		} else {

@@ -27,24 +27,29 @@ type packaged struct {
 // readPackaged asks dpkg's lists of files about some things.
 func (f *facts) readPackaged(things []*thing) *packaged {
 	p := &packaged{owners: map[string]string{}, units: map[string][]string{}}
-	if len(things) == 0 {
-		return p
-	}
-	paths := map[string]bool{}
+	paths, packages := map[string]bool{}, map[string]bool{}
 	for _, t := range things {
 		if t.Kind.IsPath() {
 			paths[merged(f.realPath(t.Name))] = true
+		} else if t.Kind == drift.Package {
+			packages[pkgdb.BaseName(t.Name)] = true
 		}
 	}
+	if len(paths)+len(packages) == 0 {
+		return p
+	}
+
 	lists, err := f.glob(pkgdb.FileListPattern("*"))
 	p.unknown = err
 	for _, list := range lists {
 		name := pkgdb.BaseName(strings.TrimSuffix(path.Base(list), ".list"))
+		needsUnits := packages[name]
 		raw, err := f.read(list)
 		p.unknown = cmp.Or(p.unknown, err)
+
 		for line := range strings.Lines(string(raw)) {
 			file := strings.TrimSuffix(line, "\n")
-			if strings.Contains(file, "/systemd/system/") {
+			if needsUnits && strings.Contains(file, "/systemd/system/") {
 				p.units[name] = append(p.units[name], file)
 			}
 			if file = merged(file); paths[file] {

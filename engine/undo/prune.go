@@ -11,6 +11,7 @@ import (
 	"gyrum.ai/engine/baseline"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/engine/host"
+	"gyrum.ai/engine/journal"
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/effect/gates"
 	"gyrum.ai/internal/history"
@@ -46,6 +47,7 @@ type Removal struct {
 
 // Prune returns the part of a cleanup that an apply may do, in the order of execution. It reads no run unless the index has a candidate.
 func (a Applied) Prune(p Pruning) ([]Removal, error) {
+	defer journal.Remember()()
 	x, err := a.index()
 	if err != nil {
 		return nil, err

@@ -118,7 +118,9 @@ func (t *thing) isProject() bool { return t.traits != nil && t.makes(drift.LiveC
 
 // judgePart returns why a redeclared resource stays, and the list for it. The list is nil if it can go.
 // all has the dropped things and the kept ones.
-func (c *Cleanup) judgePart(t *thing, things, all []*thing, declared func(drift.ThingKind, string) bool) (*Stays, string) {
+func (c *Cleanup) judgePart(
+	t *thing, things, all []*thing, declared func(drift.ThingKind, string) bool,
+) (*Stays, string) {
 	if why := c.takeover(t, declared); why != "" {
 		return &c.InUse, why
 	}

@@ -54,7 +54,8 @@ func (s *successors) of(t *thing) string {
 	}
 	if file := t.keyFile(); file != "" {
 		blob := sshdconfig.KeyBlob(old.Text("key"))
-		return s.firstPartOf(s.on.realPath(file), func(p *filePart) bool { return slices.Contains(blobsIn(p.text), blob) })
+		hasKey := func(p *filePart) bool { return slices.Contains(blobsIn(p.text), blob) }
+		return s.firstPartOf(s.on.realPath(file), hasKey)
 	}
 
 	for i := range s.resources {

@@ -78,11 +78,28 @@ type Result struct {
 // Unchanged reports whether a path still has the content with a digest.
 type Unchanged func(path, digest string) (bool, error)
 
+// once returns a function that remembers the answers.
+func (u Unchanged) once() Unchanged {
+	answers := map[[2]string]bool{}
+	return func(path, digest string) (bool, error) {
+		if is, ok := answers[[2]string{path, digest}]; ok {
+			return is, nil
+		}
+
+		is, err := u(path, digest)
+		if err == nil {
+			answers[[2]string{path, digest}] = is
+		}
+		return is, err
+	}
+}
+
 // WriteUndo writes the catalog that undoes a run into an empty folder.
 func (a Applied) WriteUndo(dir string, log *journal.Log, contents Copies, unchanged Unchanged) (*Result, error) {
 	if err := checkStart(log); err != nil {
 		return nil, err
 	}
+	unchanged = unchanged.once()
 	result := &Result{Host: log.Start.Host, does: undoing, outages: outagesOf(log)}
 	if IsUndo(log) {
 		result.does = redoing
@@ -385,8 +402,25 @@ func writeYAML(name string, document any) error {
 }
 
 func write(name string, content []byte) error {
-	if err := os.MkdirAll(filepath.Dir(name), 0o700); err != nil {
+	f, err := create(name)
+	if err != nil {
 		return err
 	}
-	return os.WriteFile(name, content, 0o600)
+
+	_, err = f.Write(content)
+	return errors.Join(err, f.Close())
+}
+
+// create returns an empty private file. It makes the directories that are missing.
+func create(name string) (*os.File, error) {
+	const flags = os.O_WRONLY | os.O_CREATE | os.O_TRUNC
+	f, err := os.OpenFile(name, flags, 0o600)
+	if !errors.Is(err, os.ErrNotExist) {
+		return f, err
+	}
+
+	if err := os.MkdirAll(filepath.Dir(name), 0o700); err != nil {
+		return nil, err
+	}
+	return os.OpenFile(name, flags, 0o600)
 }
