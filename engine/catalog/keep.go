@@ -2,7 +2,6 @@ package catalog
 
 import (
 	"fmt"
-	"sync"
 
 	"gyrum.ai/engine/catalog/internal/expand"
 	"gyrum.ai/engine/catalog/internal/keep"
@@ -22,7 +21,8 @@ func (c *Catalog) Keep(q manualedit.Request) (*manualedit.Patch, error) {
 }
 
 func (c *Catalog) rendering(host string, plan *HostPlan) *keep.Rendering {
-	r := &keep.Rendering{Dir: c.dir, InCUE: c.inCUE, BaseRole: BaseRole, HostFile: plan.record.file, Resources: plan.Resources}
+	r := &keep.Rendering{Dir: c.dir, InCUE: c.inCUE, BaseRole: BaseRole,
+		HostFile: plan.record.file, Resources: plan.Resources}
 	for _, u := range plan.Roles {
 		r.Roles = append(r.Roles, keep.Role{UsedAs: u.Name, Role: plan.roles[u.Name]})
 	}
@@ -66,21 +66,6 @@ func (c *Catalog) renderHosts(names []string, visit func(string, []drift.Resourc
 	})
 }
 
-// plansOf is Plans for some hosts, whose names are sorted.
-func (c *Catalog) plansOf(names []string, do func(name string, p *HostPlan, found []Finding)) {
-	rec, _ := c.catalog()
-	var mu sync.Mutex
-	c.eachHost(rec, func(i int, h *host, _ []use, evaluated map[string]*evaluation) {
-		if !has(names, c.hosts[i]) {
-			return
-		}
-		p, found := c.planOf(c.hosts[i], h, rec, evaluated)
-		mu.Lock()
-		defer mu.Unlock()
-		do(c.hosts[i], p, found)
-	})
-}
-
 // renderingWith opens the catalog again with other contents in some files. It returns the errors
 // in the host's part of it instead, if there are any.
 func (c *Catalog) renderingWith(host string, files map[string][]byte) (*keep.Rendering, []keep.Mistake) {
@@ -102,7 +87,8 @@ func (c *Catalog) renderingWith(host string, files map[string][]byte) (*keep.Ren
 	draft.Close()
 	mistakes := make([]keep.Mistake, len(found))
 	for i, f := range found {
-		mistakes[i] = keep.Mistake{Pos: f.Pos, Err: fmt.Errorf("the catalog would be invalid: %s", words.Printable(f.String()))}
+		err := fmt.Errorf("the catalog would be invalid: %s", words.Printable(f.String()))
+		mistakes[i] = keep.Mistake{Pos: f.Pos, Err: err}
 	}
 	return nil, mistakes
 }

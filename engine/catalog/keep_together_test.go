@@ -25,7 +25,9 @@ type editedPart struct {
 // refusedPart has an edit that no value renders, one with a value that the role refuses, and two
 // that disagree about a value. Its other edits can be kept.
 var refusedPart = editedPart{
-	resources: `  - {type: file, path: /srv/ROLE/twice#, content: "a ${value:sites.t#.port}\nb ${value:sites.t#.port}\n"}
+	resources: `  - type: file
+    path: /srv/ROLE/twice#
+    content: "a ${value:sites.t#.port}\nb ${value:sites.t#.port}\n"
   - {type: file, path: /srv/ROLE/port#, content: "port ${value:port}\n"}
   - {type: file, path: /srv/ROLE/inline#, content: "old\n"}
   - {type: file, path: /srv/ROLE/copy#, source: copy#}
@@ -72,8 +74,10 @@ func (p editedPart) addTo(files map[string]string, role string, parts int) (edit
 		}
 	}
 
-	files["host-roles/"+role+".yaml"] = strings.NewReplacer("ROLE", role, "SITES", sites).Replace(editedRole) + resources
-	files["host-roles/"+role+"/files/site"] = "port {{.each.value.port}}\n{{range .each.value.aliases}}alias {{.}}\n{{end}}"
+	start := strings.NewReplacer("ROLE", role, "SITES", sites).Replace(editedRole)
+	files["host-roles/"+role+".yaml"] = start + resources
+	files["host-roles/"+role+"/files/site"] = "port {{.each.value.port}}\n" +
+		"{{range .each.value.aliases}}alias {{.}}\n{{end}}"
 	return edits
 }
 
@@ -171,7 +175,8 @@ func TestKeepNoticesHostsThatReadASharedValue(t *testing.T) {
 		"hosts/b.yaml": "name: b\nroles: [proxy]\n",
 		"host-roles/host.yaml": "role: host\nversion: 1\nvalues: {port: 80}\nresources:\n" +
 			`  - {type: file, path: /srv/port, content: "${value:port}\n"}`,
-		"host-roles/web.yaml": "role: web\nversion: 1\nresources:\n" + `  - {type: file, path: /srv/web, content: "old\n"}`,
+		"host-roles/web.yaml": "role: web\nversion: 1\nresources:\n" +
+			`  - {type: file, path: /srv/web, content: "old\n"}`,
 		"host-roles/proxy.yaml": "role: proxy\nversion: 1\nvalues: {}\nselections: {web: {role: web}}\nresources:\n" +
 			"  - {type: file, path: /srv/proxy, template: proxy}",
 		"host-roles/proxy/files/proxy": "{{range .selections.web}}{{.values.port}}{{end}}\n",
@@ -181,7 +186,8 @@ func TestKeepNoticesHostsThatReadASharedValue(t *testing.T) {
 	patch, err := opened.Keep(manualedit.Request{Host: "a", Edits: edits, HasSecret: discover.HasSecret})
 	must(t, err)
 	got := fmt.Sprint(patch.Kept, patch.Refused)
-	if !strings.HasPrefix(got, "[file:/srv/web] [{file:/srv/port ") || !strings.HasSuffix(got, "host [{b file:/srv/proxy content}]}]") {
+	if !strings.HasPrefix(got, "[file:/srv/web] [{file:/srv/port ") ||
+		!strings.HasSuffix(got, "host [{b file:/srv/proxy content}]}]") {
 		t.Errorf("got %s", got)
 	}
 }

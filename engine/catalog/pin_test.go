@@ -169,7 +169,8 @@ func TestPinGrowsLikeTheCatalog(t *testing.T) {
 		files := map[string]string{}
 		for i := range size {
 			files[fmt.Sprintf("hosts/h%d.yaml", i)] = fmt.Sprintf("name: h%d\nroles: [r%[1]d]\n", i)
-			files[fmt.Sprintf("host-roles/r%d.yaml", i)] = fmt.Sprintf("role: r%d\nversion: 1\nvalues: {}\nresources: []\n", i)
+			role := fmt.Sprint("r", i)
+			files["host-roles/"+role+".yaml"] = "role: " + role + "\nversion: 1\nvalues: {}\nresources: []\n"
 		}
 		opened := fixture.Open(t, fixture.NewCatalog(t, files))
 		return testing.AllocsPerRun(1, func() {

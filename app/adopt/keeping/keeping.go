@@ -73,14 +73,14 @@ func Find(ctx context.Context, e *engine.Engine, o Options) (*Found, error) {
 		return nil, err
 	}
 	found := &Found{Edits: e.ManualEdits(ctx, report, o.Resources, o.Plain), Doubts: map[string]string{}}
-	once := func(read func(context.Context, discover.Host) (*discover.Machine, error)) func() (*discover.Machine, error) {
-		return sync.OnceValues(func() (*discover.Machine, error) {
-			host := hostscan.ThisHost()
-			host.Docker = e.Judge().Containers().Docker
-			return read(ctx, host)
-		})
+	host := hostscan.ThisHost()
+	withDocker := func() discover.Host {
+		h := host
+		h.Docker = e.Judge().Containers().Docker
+		return h
 	}
-	host, machine, wholeMachine := hostscan.ThisHost(), once(discover.ReadForEdits), once(discover.Read)
+	machine := sync.OnceValues(func() (*discover.Machine, error) { return discover.ReadForEdits(ctx, withDocker()) })
+	wholeMachine := sync.OnceValues(func() (*discover.Machine, error) { return discover.Read(ctx, withDocker()) })
 	for i, edit := range found.Edits {
 		res, _ := e.Resource(edit.Resource)
 		switch {

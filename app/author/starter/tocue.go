@@ -84,10 +84,10 @@ func sameRole(open func() (*engine.Catalog, error), role string, before map[stri
 // renderedRole returns, by host, the digest of each plan with a role, or the errors.
 func renderedRole(c *catalog.Catalog, role string) (digests map[string]string, errs map[string][]catalog.Finding) {
 	digests, errs = map[string]string{}, map[string][]catalog.Finding{}
-	c.Plans(func(host string, plan *catalog.HostPlan, found []catalog.Finding) {
+	c.PlansWithRole(role, func(host string, plan *catalog.HostPlan, found []catalog.Finding) {
 		if plan == nil {
 			errs[host] = found
-		} else if slices.ContainsFunc(plan.Roles, func(u catalog.RoleUse) bool { return u.Name == role }) {
+		} else {
 			digests[host] = plan.Digest
 		}
 	})

@@ -12,10 +12,10 @@ import (
 	"gyrum.ai/internal/record/manualedit"
 )
 
-// declarations has a host's resources, by id. It is nil if the host's part of the catalog has errors.
+// declarations has a host's resources, by id. It is nil if the host has errors.
 type declarations map[string]declaration
 
-// declaration is the view of a resource, with the position of its item and its source, if it has one.
+// declaration is the view of a resource, with the position of its item and its source, if any.
 type declaration struct {
 	view   []byte
 	pos    drift.Position

@@ -157,7 +157,8 @@ func (r *round) draft() *draft {
 			continue
 		}
 		if file != r.base.HostFile { // a value can make an item or a template fail
-			suspects = append(suspects, r.writes.touching(r.place(r.base.HostFile, "values", suspects[0].declared.Role))...)
+			values := r.place(r.base.HostFile, "values", suspects[0].declared.Role)
+			suspects = append(suspects, r.writes.touching(values)...)
 		}
 		r.failOneOf(inOrder(suspects), m.Err)
 	}

@@ -121,12 +121,12 @@ func (t *trial) changes() []fileChange { return t.attempts[0] }
 
 // changesRecord reports whether the present attempt changes the host's record.
 func (t *trial) changesRecord() bool {
-	return slices.ContainsFunc(t.changes(), func(change fileChange) bool { return change.file == t.basis.plan.HostFile })
+	return slices.ContainsFunc(t.changes(), func(c fileChange) bool { return c.file == t.basis.plan.HostFile })
 }
 
 // changesRole reports whether the present attempt changes more than the host's record.
 func (t *trial) changesRole() bool {
-	return slices.ContainsFunc(t.changes(), func(change fileChange) bool { return change.file != t.basis.plan.HostFile })
+	return slices.ContainsFunc(t.changes(), func(c fileChange) bool { return c.file != t.basis.plan.HostFile })
 }
 
 // signature returns a text that is the same for equal attempts.
