@@ -213,6 +213,7 @@ func (s *Survey) unitsOfDirectory(p string) []string {
 	}
 	if s.ofDirectory == nil {
 		s.ofDirectory = map[string][]string{}
+		s.fileLists, _ = s.host.Glob(pkgdb.FileListPattern("*")) // without them, there is no guess
 	}
 	units = s.unitsOfPackages(name)
 	s.ofDirectory[name] = units
@@ -224,7 +225,12 @@ func (s *Survey) unitsOfDirectory(p string) []string {
 func (s *Survey) unitsOfPackages(name string) []string {
 	var all []string
 	disk := diskFiles{s.host}
-	for _, list := range disk.Glob(pkgdb.FileListPattern(name + "*")) {
+	prefix := strings.TrimSuffix(pkgdb.FileListPattern(name), ".list")
+	for _, list := range s.fileLists {
+		if !strings.HasPrefix(list, prefix) {
+			continue
+		}
+
 		paths := strings.Split(string(disk.Read(list)), "\n")
 		var units []string
 		for _, file := range paths {

@@ -141,6 +141,8 @@ type Survey struct {
 	installed *[]installedService
 	// byCommandLine has the result of commandLines, and ofDirectory those of unitsOfPackages.
 	byCommandLine, ofDirectory map[string][]string
+	// fileLists has the paths of all packages' lists of files, unless ofDirectory is nil.
+	fileLists []string
 	// byEnvironment has the services of containers by their environment files.
 	byEnvironment map[string][]string
 	due           *recordedLoads
