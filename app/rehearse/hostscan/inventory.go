@@ -164,6 +164,9 @@ type survey struct {
 	facts   inventory.Facts
 	skip    []string
 	backups *backups.Coverage
+	// onlyLists is set if the inventory is compared with no other. It then lacks the digests of data,
+	// and the applications of packages.
+	onlyLists bool
 
 	Inventory
 	ownership
@@ -185,10 +188,11 @@ func Take(ctx context.Context, custom []*plugin.Manifest, covered *backups.Cover
 	return &s.Inventory, ctx.Err()
 }
 
-// Complete is like Take, but reads only the facts that known lacks.
+// Complete is like Take, but reads only the facts that known lacks, and omits what only a comparison needs.
 func Complete(ctx context.Context, known inventory.Facts, covered *backups.Coverage,
 	skip ...string) (*Inventory, error) {
-	s := &survey{ctx: ctx, skip: skip, backups: covered, facts: ThisHost().Reader().Refresh(ctx, known, known.Unread()...)}
+	facts := ThisHost().Reader().Refresh(ctx, known, known.Unread()...)
+	s := &survey{ctx: ctx, skip: skip, backups: covered, facts: facts, onlyLists: true}
 	return s.take(), ctx.Err()
 }
 

@@ -98,8 +98,10 @@ func (s *survey) measure(top string) Item {
 		if len(it.Entries) == maxEntries || it.Size > maxHashed {
 			it.Entries = nil
 		} else if it.Entries != nil && !checkoutRecord().MatchString(path) {
-			it.Entries[path] = fmt.Sprintf("%s %.12x", cmp.Or(map[fs.FileMode]string{fs.ModeDir: Directory, fs.ModeSymlink: Symlink}[d.Type()], Regular),
-				sha256.Sum256(fmt.Append(nil, s.attributes(path))))
+			it.Entries[path] = cmp.Or(map[fs.FileMode]string{fs.ModeDir: Directory, fs.ModeSymlink: Symlink}[d.Type()], Regular)
+			if !s.onlyLists {
+				it.Entries[path] += fmt.Sprintf(" %.12x", sha256.Sum256(fmt.Append(nil, s.attributes(path))))
+			}
 		}
 		return nil
 	})

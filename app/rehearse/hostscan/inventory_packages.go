@@ -124,8 +124,10 @@ func (s *survey) addPackages() {
 	var err error
 	s.ownership, err = readOwnership(s.root)
 	s.fail(Package, err)
-	s.applications, err = discover.Applications(discover.Host{Root: s.root + "/"})
-	s.fail(Package, err)
+	if !s.onlyLists {
+		s.applications, err = discover.Applications(discover.Host{Root: s.root + "/"})
+		s.fail(Package, err)
+	}
 	db := rehearse.PackagesBelow(s.root + "/")
 	installed, err := db.Installed()
 	s.fail(Package, err)
