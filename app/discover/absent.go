@@ -87,15 +87,21 @@ func (m *Machine) pull(set map[*pkg]bool, p *pkg, recommends bool) {
 	}
 }
 
-// recommendations keeps another host from getting recommended packages that this one lacks. If it has some and lacks others, no field can
-// express that, so it lists them.
-func (p *proposal) recommendations(r *Role) {
-	m, needed := p.m, map[*pkg]bool{}
+// neededPackages returns those that would be installed without any recommendation.
+func (m *Machine) neededPackages() map[*pkg]bool {
+	needed := map[*pkg]bool{}
 	for _, of := range m.packages {
 		if !of.Automatic || of.base {
 			m.pull(needed, of, false)
 		}
 	}
+	return needed
+}
+
+// recommendations keeps another host from getting recommended packages that this one lacks. If it has some and lacks others, no field can
+// express that, so it lists them.
+func (p *proposal) recommendations(r *Role, needed map[*pkg]bool) {
+	m := p.m
 	for i, x := range r.Resources {
 		if x.Type != "package" || m.packages[x.Name()] == nil || p.isSubtracted(x) {
 			continue

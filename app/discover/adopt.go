@@ -96,6 +96,7 @@ type Role struct {
 	replacesLines []string
 	// sources are the names in its files folder that the catalog's role uses already.
 	sources []string
+	index   index
 }
 
 // Declared is what the catalog already declares for the host. It is not proposed again.
@@ -122,7 +123,8 @@ type Machine struct {
 	host     Host
 	facts    inventory.Facts
 	packages map[string]*pkg
-	owners   map[string][]*pkg // by path
+	packageIndex
+	owners map[string][]*pkg // by path
 	// providers has the installed packages that have or provide a name. removed are the packages of the installation that are gone.
 	providers map[string][]*pkg
 	removed   []string
@@ -143,6 +145,8 @@ type Machine struct {
 	namedBy map[string][]string
 	// byDigest caches the files of all packages for packagedWithDigest.
 	byDigest map[string][]packagedFile
+	// sharedByName caches the packages' files in /usr/share for samples.
+	sharedByName map[string][]string
 	// leftovers has the removed packages by the paths that they have left in /etc.
 	leftovers map[string]*pkg
 	// leftAccounts are the system accounts that removed packages seem to have made.

@@ -19,6 +19,23 @@ func anyHas(spans []span, at time.Time) bool {
 	return slices.ContainsFunc(spans, func(s span) bool { return s.has(at) })
 }
 
+// merged returns the fewest spans that have the same times. A run of dpkg has one for each package.
+func merged(spans []span) (all []span) {
+	slices.SortFunc(spans, func(a, b span) int { return a.from.Compare(b.from) })
+
+	for _, s := range spans {
+		last := len(all) - 1
+		switch {
+		case !s.from.Before(s.to):
+		case last < 0 || s.from.After(all[last].to):
+			all = append(all, s)
+		case s.to.After(all[last].to):
+			all[last].to = s.to
+		}
+	}
+	return all
+}
+
 // history returns dpkg's log with true times. The log has local times, and the time zone may have changed since. A package's list of
 // files is written when it is unpacked, which shows the offset of the events around it.
 func history(db pkgdb.Database) []pkgdb.Event {
@@ -93,6 +110,8 @@ func (m *Machine) readConfigured() {
 			delete(begin, e.Package)
 		}
 	}
+
+	m.installing, m.configured = merged(m.installing), merged(m.configured)
 }
 
 // madeByPackage reports whether a file was written while dpkg configured a package. The log has whole seconds. The last one does not

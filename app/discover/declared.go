@@ -98,7 +98,7 @@ func (p *proposal) forgetDeclaredFiles(r *Role) {
 // subtract removes the declared resources from the roles, and returns the roles that have others.
 func (p *proposal) subtract(all []*Role) []*Role {
 	for _, r := range all {
-		r.Resources = slices.DeleteFunc(r.Resources, p.isSubtracted)
+		r.remove(p.isSubtracted)
 		r.upToDate = slices.DeleteFunc(r.upToDate, func(id string) bool {
 			return !slices.ContainsFunc(r.Resources, func(x Resource) bool { return x.ID() == id })
 		})

@@ -31,8 +31,8 @@ type lineEdit struct {
 // one. It runs after the inputs were chosen, because file:PATH also stands for the lines of a file.
 func (p *proposal) keepOnlyEdits(r *Role) {
 	for _, f := range r.added {
-		at := slices.IndexFunc(r.Resources, func(x Resource) bool { return x.ID() == "file:"+f.path })
-		if at < 0 || f.whole || !isOrdinaryText(r.Resources[at], f) {
+		at, found := r.indexed().byID["file:"+f.path]
+		if !found || f.whole || !isOrdinaryText(r.Resources[at], f) {
 			continue
 		}
 		original := p.m.original(f)
@@ -51,6 +51,7 @@ func (p *proposal) keepOnlyEdits(r *Role) {
 		}
 		delete(r.Files, whole.Text("source"))
 		r.Resources = slices.Replace(r.Resources, at, at+1, edits...)
+		r.index = index{}
 	}
 }
 

@@ -48,14 +48,25 @@ func manifestOf(root *os.Root, role string) string {
 }
 
 func excuse(root *os.Root, roles []*Role, findings []catalog.Finding) (notes []string, err error) {
+	excusable := []string{lint.RuleSkipped, lint.RuleMode, "cron-step", "job-ignored", lint.RuleFilled}
+	byFile := map[string][]catalog.Finding{}
+	for _, f := range findings {
+		if slices.Contains(excusable, f.Rule) {
+			byFile[f.Pos.File] = append(byFile[f.Pos.File], f)
+		}
+	}
+
 	for _, r := range roles {
 		name, isChanged := manifestOf(root, r.Name), false
+		if len(byFile[name]) == 0 {
+			continue
+		}
 		if raw, readErr := root.ReadFile(name); readErr != nil || !bytes.Equal(raw, r.YAML()) { // the manifest is older than the role
 			continue
 		}
-		for _, f := range findings {
+		for _, f := range byFile[name] {
 			at := slices.IndexFunc(r.Resources, func(x Resource) bool { return x.Type != "" && strings.HasPrefix(f.Message, x.ID()+": ") })
-			if f.Pos.File != name || at < 0 || !slices.Contains([]string{lint.RuleSkipped, lint.RuleMode, "cron-step", "job-ignored", lint.RuleFilled}, f.Rule) {
+			if at < 0 {
 				continue
 			}
 			x := &r.Resources[at]

@@ -64,14 +64,16 @@ func (p *proposal) files(files []*file) {
 
 // followAll follows the files that were added since the last call, first those of roles with their own units.
 func (p *proposal) followAll() {
-	for _, name := range slices.Concat(slices.Sorted(maps.Keys(p.units)), slices.Sorted(maps.Keys(p.roles))) {
-		for r := p.roles[name]; r.followed < len(r.added); {
-			r.followed++
-			p.follow(r, r.added[r.followed-1])
+	hasNewFile := func(r *Role) bool { return r.followed < len(r.added) }
+	lacksUnits := func(r *Role) bool { return p.units[r.Name] == nil }
+	for slices.ContainsFunc(p.sortedRoles(), hasNewFile) { // a file can join a role that has had its turn
+		withUnits := slices.DeleteFunc(slices.Clone(p.sortedRoles()), lacksUnits)
+		for _, r := range append(withUnits, p.sortedRoles()...) {
+			for hasNewFile(r) {
+				r.followed++
+				p.follow(r, r.added[r.followed-1])
+			}
 		}
-	}
-	if slices.ContainsFunc(p.sortedRoles(), func(r *Role) bool { return r.followed < len(r.added) }) { // a file has joined another role
-		p.followAll()
 	}
 }
 
@@ -150,8 +152,8 @@ func (p *proposal) followPath(r *Role, from *file, path, directive string) {
 		p.followInstalled(r, path)
 		if info, err := p.m.stat(path); err == nil && info.IsDir() && !generated(path+"/x") {
 			r.directories = append(r.directories, path)
-			for _, name := range slices.Sorted(maps.Keys(p.loose)) {
-				if subpath.Within(name, path) && !p.m.brought(path) && !from.denies {
+			if inside := p.looseWithin(path); len(inside) > 0 && !from.denies && !p.m.brought(path) {
+				for _, name := range inside {
 					p.followPath(r, from, name, "")
 				}
 			}
@@ -174,6 +176,17 @@ func (p *proposal) followPath(r *Role, from *file, path, directive string) {
 			p.addTree(r, dir, false)
 		}
 	}
+}
+
+// looseWithin returns the sorted paths of the files in a directory that have no role yet.
+func (p *proposal) looseWithin(dir string) (paths []string) {
+	for path := range p.loose {
+		if subpath.Within(path, dir) {
+			paths = append(paths, path)
+		}
+	}
+	slices.Sort(paths)
+	return paths
 }
 
 // addLinksTo adds the links on the way to a path, such as current, which points to a release.

@@ -56,8 +56,12 @@ func (p *proposal) position(r *Role) int {
 	}
 
 	first := math.MaxInt
-	for _, of := range p.m.packages {
-		isOwn := !of.Automatic && p.declarer("package:"+of.Name) == r && RoleName(p.m.titleOf(of)) == r.Name
+	for _, x := range r.Resources {
+		if x.Type != "package" {
+			continue
+		}
+		of := p.m.packages[x.Name()]
+		isOwn := of != nil && !of.Automatic && RoleName(p.m.titleOf(of)) == r.Name && p.declarer(x.ID()) == r
 		if isOwn {
 			first = min(first, of.position)
 		}
@@ -102,9 +106,8 @@ func (s *Survey) InApplyOrder() (ordered []*Role) {
 func (p *proposal) allPackages() *Role {
 	var installs []*pkg
 	installing := map[*Role]bool{}
-	for _, name := range slices.Sorted(maps.Keys(p.m.packages)) {
-		of := p.m.packages[name]
-		other := p.declarer("package:" + name)
+	for _, of := range p.m.byName {
+		other := p.declarer("package:" + of.Name)
 		if other != nil && !of.local { // one that no source offers would hold back all the others
 			installs = append(installs, of)
 			installing[other] = true
@@ -129,10 +132,15 @@ func (p *proposal) allPackages() *Role {
 // providersFirst lets each package that dpkg's log lacks follow those that meet its needs. apt would
 // otherwise choose a default, such as Exim for cron on a server with Postfix.
 func (m *Machine) providersFirst(installs []*pkg) (ordered []*pkg) {
+	positions := map[*pkg]int{}
+	for i, of := range installs {
+		positions[of] = i
+	}
+
 	isPlaced := map[*pkg]bool{}
 	var place func(of *pkg)
 	place = func(of *pkg) {
-		if isPlaced[of] {
+		if _, isInstalled := positions[of]; !isInstalled || isPlaced[of] {
 			return
 		}
 		isPlaced[of] = true
@@ -148,10 +156,9 @@ func (m *Machine) providersFirst(installs []*pkg) (ordered []*pkg) {
 			}
 		}
 
-		for _, other := range installs {
-			if needed[other] {
-				place(other)
-			}
+		byPosition := func(a, b *pkg) int { return positions[a] - positions[b] }
+		for _, other := range slices.SortedFunc(maps.Keys(needed), byPosition) {
+			place(other)
 		}
 		ordered = append(ordered, of)
 	}
@@ -167,7 +174,7 @@ func (m *Machine) providersFirst(installs []*pkg) (ordered []*pkg) {
 func (p *proposal) repeatInTransactions(r *Role, installs []*pkg) {
 	var late []*pkg
 	for _, of := range installs {
-		if p.m.reaches(of, "dbconfig-common", map[string]bool{}) {
+		if p.m.reaches(of, "dbconfig-common") {
 			late = append(late, of)
 		} else {
 			p.repeatPackage(r, of.Name)
@@ -214,13 +221,12 @@ func (p *proposal) precedesPackages(x Resource) bool {
 // repeatPackage declares a package of another role in r too. A host applies equal declarations
 // once. An apply sets the answers to its questions first, in whichever role they are.
 func (p *proposal) repeatPackage(r *Role, name string) {
-	isPackage := func(x Resource) bool { return x.ID() == "package:"+name }
-	if slices.ContainsFunc(r.Resources, isPackage) {
+	id := "package:" + name
+	if r.resource(id) != nil {
 		return
 	}
 
-	own := p.find(isPackage).Resources
-	x := own[slices.IndexFunc(own, isPackage)]
+	x := *p.declarer(id).resource(id)
 	x.isRepeated = true
 	r.Resources = append(r.Resources, x)
 }

@@ -126,6 +126,7 @@ func TestChangedShellsAndLocalDiversionsAreListed(t *testing.T) {
 func TestAPackageWithADatabaseFollowsItsServer(t *testing.T) {
 	m := serverWithHistory(t, nil)
 	m.packages["tree"].Depends = []string{"dbconfig-common"}
+	m.packageIndex = indexPackages(m.packages)
 
 	var ids []string
 	for _, x := range adoptAll(t, m, Declared{}).InApplyOrder()[0].Resources {

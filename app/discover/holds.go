@@ -1,15 +1,9 @@
 package discover
 
-import (
-	"maps"
-	"slices"
-)
-
 // holds declares the packages that somebody holds back, also those of the installation and those that came as a dependency.
 func (p *proposal) holds() {
-	for _, name := range slices.Sorted(maps.Keys(p.m.packages)) {
-		of := p.m.packages[name]
-		if !p.m.facts.Packages[name].Held || p.has("package:"+name) {
+	for _, of := range p.m.byName {
+		if !p.m.facts.Packages[of.Name].Held || p.has("package:"+of.Name) {
 			continue
 		}
 		x := p.m.packageResource(of)
@@ -17,7 +11,7 @@ func (p *proposal) holds() {
 		if r == nil {
 			r = p.roleOfInstalled(of)
 		}
-		r.Resources = slices.DeleteFunc(r.Resources, func(known Resource) bool { return known.ID() == x.ID() })
+		r.remove(func(known Resource) bool { return known.ID() == x.ID() })
 		r.Resources = append(r.Resources, x)
 	}
 }

@@ -21,25 +21,46 @@ type input struct {
 	field, id string
 }
 
-// newInputs notes which of the role's files the services that its manifest declares already read.
-func (p *proposal) newInputs(r *Role) {
-	for _, res := range p.known.Resources {
-		u := p.m.units[res.Text("name")]
-		if res.Type != "systemd_unit" || u == nil || !u.runs() || !strings.HasSuffix(u.name, ".service") || res.Text("state") != "started" {
+// declaredService is a running service that the catalog declares as started.
+type declaredService struct {
+	res  drift.Resource
+	unit *unit
+}
+
+// declaredServices returns those among some resources, unless instances do their work.
+func (m *Machine) declaredServices(resources []drift.Resource) (found []declaredService) {
+	units := slices.Collect(maps.Values(m.units))
+	for _, res := range resources {
+		if res.Type != "systemd_unit" || res.Text("state") != "started" {
 			continue
 		}
-		reading := p.m.readingOf(u)
+		u := m.units[res.Text("name")]
+		if u != nil && u.runs() && strings.HasSuffix(u.name, ".service") && !hasInstance(u, units) {
+			found = append(found, declaredService{res, u})
+		}
+	}
+	return found
+}
+
+// newInputs notes which of the role's files the services that its manifest declares already read.
+func (p *proposal) newInputs(r *Role) {
+	for _, s := range p.startedServices {
+		u := s.unit
 		for _, x := range r.Resources {
-			f := &file{path: x.path(), of: p.m.ownerOf(x.path())}
-			ofPackage := u.of != nil && subpath.Within(f.path, "/etc") && p.m.configures(f, p.m.asked(u.of))
-			ofProgram := u.local() && subpath.Within(f.path, "/etc/"+r.Name)
-			isOwn := res.Role == r.Name && (ofPackage || ofProgram || unattached().MatchString(f.path))
-			isParent := hasInstance(u, slices.Collect(maps.Values(p.m.units)))
-			if reading.includes(x, isOwn) && !isParent && !slices.Contains(u.environment, f.path) {
-				r.inputs = append(r.inputs, input{res, u.fieldFor(f.path), x.ID()})
+			isOwn := s.res.Role == r.Name && p.m.isOfService(x.path(), u, r)
+			if p.readingOf(u).includes(x, isOwn) && !slices.Contains(u.environment, x.path()) {
+				r.inputs = append(r.inputs, input{s.res, u.fieldFor(x.path()), x.ID()})
 			}
 		}
 	}
+}
+
+// isOfService reports whether a file in the role of a service belongs to its application.
+func (m *Machine) isOfService(path string, u *unit, r *Role) bool {
+	f := &file{path: path, of: m.ownerOf(path)}
+	ofPackage := u.of != nil && subpath.Within(path, "/etc") && m.configures(f, m.asked(u.of))
+	ofProgram := u.local() && subpath.Within(path, "/etc/"+r.Name)
+	return ofPackage || ofProgram || unattached().MatchString(path)
 }
 
 // listedBy reports whether a unit, whose patterns the catalog has expanded, reacts to the file.

@@ -144,12 +144,15 @@ func (r Resource) rank() int {
 
 // sort puts the resources into the order in which they are applied.
 func (r *Role) sort() {
+	ofApt := slices.DeleteFunc(slices.Clone(r.Resources), func(x Resource) bool { return x.rank() >= 0 })
 	for i, x := range r.Resources {
-		hasFileOfApt := func(y Resource) bool { return y.rank() < 0 && subpath.Within(y.path(), x.path()) }
-		if x.Type == "directory" && slices.ContainsFunc(r.Resources, hasFileOfApt) {
+		isInside := func(y Resource) bool { return subpath.Within(y.path(), x.path()) }
+		if x.Type == "directory" && slices.ContainsFunc(ofApt, isInside) {
 			r.Resources[i].preparesApt = true
 		}
 	}
+
+	r.index = index{}
 	slices.SortStableFunc(r.Resources, func(a, b Resource) int {
 		if a.rank() == b.rank() && (a.rank() < 0 || a.rank() == rank("directory", "", false)) { // parents first
 			return cmp.Or(strings.Compare(a.Name(), b.Name()), strings.Compare(b.Type, a.Type))

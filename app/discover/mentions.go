@@ -14,18 +14,23 @@ var inUnit = lazy.Regexp(`(?:^|[=\s"':-])(/[^\s"':;]+)`)
 
 // unitText returns the text of a unit's file.
 func (m *Machine) unitText(u *unit) string {
-	raw, _ := os.ReadFile(m.host.path(u.file))
-	return string(raw)
+	if u.text == nil {
+		raw, _ := os.ReadFile(m.host.path(u.file))
+		u.text = new(string(raw))
+	}
+	return *u.text
 }
 
-// mentions returns the files that a unit names, such as its program.
+// mentions returns the files that a unit names, such as its program. The caller must not change them.
 func (m *Machine) mentions(u *unit) []string {
-	var paths []string
-	text, _ := splitDenials(u.file, m.unitText(u))
-	for _, found := range inUnit().FindAllStringSubmatch(text, -1) {
-		paths = append(paths, found[1])
+	if u.mentioned == nil {
+		u.mentioned = []string{}
+		text, _ := splitDenials(u.file, m.unitText(u))
+		for _, found := range inUnit().FindAllStringSubmatch(text, -1) {
+			u.mentioned = append(u.mentioned, found[1])
+		}
 	}
-	return paths
+	return u.mentioned
 }
 
 // unitField returns the last value of a field of a unit's file.

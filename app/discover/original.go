@@ -35,11 +35,17 @@ func (m *Machine) original(f *file) original {
 // samples returns the templates and examples for a file that packages ship, such as the one from
 // which PostgreSQL's tools make pg_hba.conf.
 func (m *Machine) samples(f *file) (all [][]byte) {
-	suffix := "/" + filepath.Base(f.path)
-	for path := range m.owners {
-		if !strings.HasSuffix(strings.TrimSuffix(path, ".sample"), suffix) || !strings.HasPrefix(path, "/usr/share/") {
-			continue
+	if m.sharedByName == nil {
+		m.sharedByName = map[string][]string{}
+		for path := range m.owners {
+			if strings.HasPrefix(path, "/usr/share/") {
+				name := filepath.Base(strings.TrimSuffix(path, ".sample"))
+				m.sharedByName[name] = append(m.sharedByName[name], path)
+			}
 		}
+	}
+
+	for _, path := range m.sharedByName[filepath.Base(f.path)] {
 		if _, raw, err := readFile(m.host.path(path)); err == nil {
 			all = append(all, raw)
 		}

@@ -45,7 +45,7 @@ func (p *proposal) packageFiles(ids []string) {
 
 // configures reports whether a file belongs to a package, or to one that came with it, as nginx-common does with nginx.
 func (m *Machine) configures(f *file, p *pkg) bool {
-	if f.of != nil && (f.of == p || m.asked(f.of) == p || f.of.Source == p.Source && !f.of.base && m.reaches(p, f.of.Name, map[string]bool{})) {
+	if f.of != nil && (f.of == p || m.asked(f.of) == p || f.of.Source == p.Source && !f.of.base && m.reaches(p, f.of.Name)) {
 		return true
 	}
 	words := strings.FieldsFunc(f.path, func(r rune) bool { return strings.ContainsRune("/._", r) })
@@ -57,12 +57,7 @@ func (m *Machine) configures(f *file, p *pkg) bool {
 
 // declares reports whether the catalog or a proposed role has a path.
 func (p *proposal) declares(path string) bool {
-	for _, r := range p.roles {
-		if slices.ContainsFunc(r.Resources, func(x Resource) bool { return x.path() == path }) {
-			return true
-		}
-	}
-	return slices.Contains(p.known.Paths, path)
+	return p.owner(path) != nil || slices.Contains(p.known.Paths, path)
 }
 
 // asShipped reports whether a file has the content that dpkg or ucf recorded for it.

@@ -3,7 +3,6 @@ package discover
 import (
 	"cmp"
 	"context"
-	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -23,6 +22,9 @@ type pkg struct {
 	// position is its place in the order of installation.
 	position int
 }
+
+// isAsked reports whether somebody has asked for the package since the installation.
+func (p *pkg) isAsked() bool { return !p.Automatic && !p.base }
 
 // installation is when Debian was installed.
 type installation struct {
@@ -69,6 +71,7 @@ func (m *Machine) readPackages() error {
 	for _, p := range installed {
 		m.packages[p.Name] = &pkg{Package: p, base: p.Essential || p.Standard}
 	}
+	m.packageIndex = indexPackages(m.packages)
 	events := history(db)
 	m.readProviders()
 	m.readRemoved(events)
@@ -131,13 +134,7 @@ func (m *Machine) unavailable(name string) bool { return len(m.offered) > 0 && !
 // isSuperseded reports whether apt offers other installed packages of a local package's source. A
 // release upgrade leaves old libraries that way.
 func (m *Machine) isSuperseded(p *pkg) bool {
-	for _, other := range m.packages {
-		isOffered := other.base || m.offered[other.Name]
-		if other.Source == p.Source && isOffered {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(m.bySource[p.Source], func(other *pkg) bool { return other.base || m.offered[other.Name] })
 }
 
 // obsoleteDigest returns the original digest of a configuration file that no package ships any
@@ -187,20 +184,13 @@ func (p *proposal) listStandardPackages() {
 	if !p.m.installed.at.IsZero() {
 		return
 	}
-	isNeeded := map[string]bool{}
-	for _, of := range p.m.packages {
-		for _, name := range of.Depends {
-			isNeeded[name] = true
-		}
-	}
 
 	var names []string
-	for _, name := range slices.Sorted(maps.Keys(p.m.packages)) {
-		of := p.m.packages[name]
+	for _, of := range p.m.byName {
+		id := "package:" + of.Name
 		mayBeAdded := of.base && !of.Essential && !of.Automatic
-		isDeclared := p.has("package:"+name) || p.declarer("package:"+name) != nil
-		if mayBeAdded && !isDeclared && !isNeeded[name] {
-			names = append(names, name)
+		if mayBeAdded && len(p.m.dependents[of.Name]) == 0 && !p.has(id) && p.declarer(id) == nil {
+			names = append(names, of.Name)
 		}
 	}
 	if len(names) > 0 {
@@ -212,45 +202,30 @@ func (p *proposal) listStandardPackages() {
 // wanted returns the packages that somebody installed for themselves, sorted. Those that only other packages need are left out,
 // unless keep says that something of them was changed.
 func (m *Machine) wanted(keep func(*pkg) bool) []*pkg {
-	var all []*pkg
-	for _, name := range slices.Sorted(maps.Keys(m.packages)) {
-		if p := m.packages[name]; !p.Automatic && !p.base {
-			all = append(all, p)
-		}
-	}
-	dropped := map[string]bool{}
-	for _, p := range all {
-		for _, other := range all {
-			isDeclared := other != p && !dropped[other.Name] && !other.local
-			if isDeclared && !keep(p) && m.reaches(other, p.Name, map[string]bool{}) {
-				dropped[p.Name] = true
-			}
-		}
-	}
-	return slices.DeleteFunc(all, func(p *pkg) bool { return dropped[p.Name] })
-}
-
-// reaches reports whether a package needs another one, itself or through others.
-func (m *Machine) reaches(p *pkg, name string, seen map[string]bool) bool {
-	for _, need := range p.Depends {
-		if need == name {
-			return true
-		}
-		if next := m.packages[need]; next != nil && !seen[need] {
-			seen[need] = true
-			if m.reaches(next, name, seen) {
+	dropped := map[*pkg]bool{}
+	isBrought := func(p *pkg) bool {
+		for other := range m.needers(p.Name) {
+			if other != p && other.isAsked() && !dropped[other] && !other.local {
 				return true
 			}
 		}
+		return false
 	}
-	return false
+
+	var all []*pkg
+	for _, p := range m.byName {
+		dropped[p] = !p.isAsked() || !keep(p) && isBrought(p)
+		if !dropped[p] {
+			all = append(all, p)
+		}
+	}
+	return all
 }
 
 // isInstalledByDefault reports whether a package is a standard one, or such a package needs it.
 func (m *Machine) isInstalledByDefault(p *pkg) bool {
-	seen := map[string]bool{}
-	for _, other := range m.packages {
-		if other.Standard && m.reaches(other, p.Name, seen) {
+	for other := range m.needers(p.Name) {
+		if other.Standard {
 			return true
 		}
 	}
@@ -259,9 +234,18 @@ func (m *Machine) isInstalledByDefault(p *pkg) bool {
 
 // called returns the package with a name that somebody installed, or the first one whose name begins with it, as docker-ce with docker.
 func (m *Machine) called(word string) *pkg {
-	for _, name := range slices.Sorted(maps.Keys(m.packages)) {
-		if p := m.packages[name]; !p.Automatic && !p.base && (name == word || len(word) > 2 && strings.HasPrefix(name, word+"-")) {
-			return p
+	if p := m.packages[word]; p != nil && p.isAsked() {
+		return p
+	}
+	if len(word) <= 2 {
+		return nil
+	}
+
+	prefix := word + "-"
+	at, _ := slices.BinarySearchFunc(m.byName, prefix, func(p *pkg, name string) int { return cmp.Compare(p.Name, name) })
+	for ; at < len(m.byName) && strings.HasPrefix(m.byName[at].Name, prefix); at++ {
+		if m.byName[at].isAsked() {
+			return m.byName[at]
 		}
 	}
 	return nil
@@ -273,14 +257,16 @@ func (m *Machine) asked(p *pkg) *pkg {
 	if !p.Automatic || p.base {
 		return p
 	}
+	if at := slices.IndexFunc(m.bySource[p.Source], (*pkg).isAsked); at >= 0 {
+		return m.bySource[p.Source][at]
+	}
+
 	var needing *pkg
-	for _, name := range slices.Sorted(maps.Keys(m.packages)) {
-		other := m.packages[name]
-		switch {
-		case other.Automatic || other.base:
-		case other.Source == p.Source:
-			return other
-		case (needing == nil || similar(other.Name, p.Name) > similar(needing.Name, p.Name)) && m.reaches(other, p.Name, map[string]bool{}):
+	isBetter := func(a, b *pkg) bool {
+		return cmp.Or(similar(a.Name, p.Name)-similar(b.Name, p.Name), cmp.Compare(b.Name, a.Name)) > 0
+	}
+	for other := range m.needers(p.Name) {
+		if other.isAsked() && (needing == nil || isBetter(other, needing)) {
 			needing = other
 		}
 	}
@@ -291,9 +277,8 @@ func (m *Machine) asked(p *pkg) *pkg {
 // does for exim4-config. That is the program itself if only a recommendation has installed it.
 func (m *Machine) topOfSource(p *pkg) *pkg {
 	top := p
-	for _, name := range slices.Sorted(maps.Keys(m.packages)) {
-		other := m.packages[name]
-		if other.Source == p.Source && m.reaches(other, top.Name, map[string]bool{}) {
+	for _, other := range m.bySource[p.Source] {
+		if m.reaches(other, top.Name) {
 			top = other
 		}
 	}
@@ -307,8 +292,8 @@ func (m *Machine) titleOf(p *pkg) string {
 		return roleDocker
 	}
 	title := p.Source
-	for _, other := range m.packages {
-		if other.Source == p.Source && !other.Automatic && len(other.Name) < len(title) && strings.HasPrefix(p.Source, other.Name+"-") {
+	for _, other := range m.bySource[p.Source] {
+		if !other.Automatic && len(other.Name) < len(title) && strings.HasPrefix(p.Source, other.Name+"-") {
 			title = other.Name
 		}
 	}

@@ -53,12 +53,12 @@ func (p *proposal) hasRereadPHP(u *unit, x Resource) bool {
 		return false
 	}
 	isNewer := func(path string) bool { return p.m.isNewer(path, u.services[at].Stamp) }
-	inputs := slices.Concat(x.list("restart_on"), x.list("reload_on"))
+	isInput := inputMatcher(slices.Concat(x.list("restart_on"), x.list("reload_on")))
 	hasNewerPHP := false
 	for _, r := range p.sortedRoles() {
 		for _, input := range r.Resources {
 			switch {
-			case input.Text("state") == "absent" || !input.isAmong(inputs):
+			case input.Text("state") == "absent" || !isInput(input.ID()):
 			case input.Type == "git":
 				hasNewerPHP = true
 			case !isNewer(input.path()):

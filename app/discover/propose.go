@@ -40,9 +40,14 @@ type proposal struct {
 	again map[string]*drift.Resource
 	// trees are the paths that declared archives and commands bring.
 	trees []string
-	roles map[string]*Role
+	// roles and sorted have the same roles.
+	roles  map[string]*Role
+	sorted []*Role
 	// units maps the role of each unit to its units.
 	units map[string][]*unit
+	// readings caches readingOf, and startedServices has the result of declaredServices.
+	readings        map[*unit]*reading
+	startedServices []declaredService
 	// only is set if everything goes into one role.
 	only *Role
 	// isSurvey is set if the whole machine is adopted.
@@ -62,7 +67,8 @@ type proposal struct {
 
 func (m *Machine) newProposal(known Declared) *proposal {
 	return &proposal{m: m, known: known.withTableFiles(), roles: map[string]*Role{}, units: map[string][]*unit{},
-		loose: map[string]*file{}, claimed: map[string]bool{}, repositories: map[string]*repository{}}
+		loose: map[string]*file{}, claimed: map[string]bool{}, repositories: map[string]*repository{},
+		readings: map[*unit]*reading{}, startedServices: m.declaredServices(known.Resources)}
 }
 
 // has reports whether the catalog declares a resource for the host already.
@@ -76,7 +82,7 @@ func (p *proposal) role(name, description string) *Role {
 	}
 	name = RoleName(name)
 	if p.roles[name] == nil {
-		p.roles[name] = &Role{Name: name, sources: p.sourcesOf(name)}
+		p.addRole(&Role{Name: name, sources: p.sourcesOf(name)})
 	}
 	r := p.roles[name]
 	r.Description = cmp.Or(r.Description, description)
@@ -276,9 +282,10 @@ func (p *proposal) packages(files []*file) {
 
 // extended returns the role of the application that a package is a module of, as libnginx-mod-stream is, or nil.
 func (p *proposal) extended(module *pkg) *Role {
-	for _, r := range p.sortedRoles() {
-		if name := strings.TrimPrefix(module.Name, "lib"); strings.HasPrefix(name, r.Name+"-") && p.m.packages[r.Name] != nil {
-			return r
+	name := strings.TrimPrefix(module.Name, "lib")
+	for i, c := range name {
+		if c == '-' && p.roles[name[:i]] != nil && p.m.packages[name[:i]] != nil {
+			return p.roles[name[:i]]
 		}
 	}
 	return nil
@@ -324,11 +331,12 @@ func (p *proposal) finished() []*Role {
 	for _, r := range p.sortedRoles() {
 		p.declareUnits(r)
 	}
+	needed := p.m.neededPackages()
 	for _, r := range p.sortedRoles() {
 		if len(r.Resources) > 0 {
 			p.followParentOwners(r)
 			p.needProviders(r)
-			p.recommendations(r)
+			p.recommendations(r, needed)
 			all = append(all, r)
 		}
 	}
@@ -344,7 +352,7 @@ func (p *proposal) finished() []*Role {
 
 // leaveOutInvalid removes the resources that the machine has and no manifest can declare, such as a file whose name is not UTF-8.
 func (r *Role) leaveOutInvalid() {
-	r.Resources = slices.DeleteFunc(r.Resources, func(x Resource) bool {
+	r.remove(func(x Resource) bool {
 		if r.expanded {
 			return false
 		}

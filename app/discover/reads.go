@@ -32,8 +32,16 @@ type reading struct {
 	named, ofJobs map[string]bool
 }
 
-// readingOf follows the names in a unit's definition. The table of services knows the rest of a known service.
-func (m *Machine) readingOf(u *unit) *reading {
+// readingOf returns what a unit reads.
+func (p *proposal) readingOf(u *unit) *reading {
+	if p.readings[u] == nil {
+		p.readings[u] = p.m.followUnit(u)
+	}
+	return p.readings[u]
+}
+
+// followUnit follows the names in a unit's definition. The table of services knows the rest of a known service.
+func (m *Machine) followUnit(u *unit) *reading {
 	r := &reading{m: m, u: u, directories: m.programDirectories(u), named: map[string]bool{}, ofJobs: m.namedByJobs()}
 	sources := slices.Concat([]string{u.file}, u.dropIns)
 	if len(u.quadlets) > 0 { // that file also has the settings of drop-ins, and no relative paths
@@ -157,14 +165,18 @@ func (r *reading) includes(x Resource, isOwn bool) bool {
 		return path == daemonSettings[u.name]
 	case x.Text("state") == "absent" && u.mayLoad(path): // nothing shows any longer whether it was included
 		return true
-	case notRead().MatchString(path) || u.leavesToOthers(path):
-		return false
-	case r.names(path) || r.isProgram(x):
-		return true
-	case len(u.services) > 0:
-		return isOwn && !x.unread && slices.ContainsFunc(u.services, func(s service) bool { return s.configuration.Mentions(path) })
 	}
-	return isOwn && !x.unread && !r.ofJobs[path] && !r.m.isInWorkingDirectory(path)
+
+	isCandidate := r.names(path) || r.isProgram(x) || isOwn && !x.unread && r.mayReadOwn(path)
+	return isCandidate && !notRead().MatchString(path) && !u.leavesToOthers(path)
+}
+
+// mayReadOwn reports whether the unit may read a file of its application that it does not name.
+func (r *reading) mayReadOwn(path string) bool {
+	if len(r.u.services) > 0 {
+		return slices.ContainsFunc(r.u.services, func(s service) bool { return s.configuration.Mentions(path) })
+	}
+	return !r.ofJobs[path] && !r.m.isInWorkingDirectory(path)
 }
 
 // leavesToCompose reports whether the unit only brings up the project that has a file. Its restart would stop all containers.
@@ -187,8 +199,12 @@ func (m *Machine) isInWorkingDirectory(path string) bool {
 // names reports whether the unit names a file, or a directory of configuration files that has it.
 func (r *reading) names(path string) bool {
 	dir := filepath.Dir(path)
+	if r.named[path] || !r.named[dir] {
+		return r.named[path]
+	}
+
 	isOfAnotherProgram := r.u.local() && len(r.m.ownersOf(dir)) > 0
-	return r.named[path] || r.named[dir] && subpath.Within(dir, "/etc") && !slices.Contains(shared, dir) && !isOfAnotherProgram
+	return subpath.Within(dir, "/etc") && !slices.Contains(shared, dir) && !isOfAnotherProgram
 }
 
 // runsFrom reports whether a checkout has the unit's working directory, or something that its definition names.

@@ -80,7 +80,7 @@ func (p *proposal) roleThatPulledIn(name string) *Role {
 		return nil
 	}
 	return p.find(func(x Resource) bool {
-		return x.Type == "package" && p.m.reaches(p.m.packages[x.Name()], name, map[string]bool{})
+		return x.Type == "package" && p.m.reaches(p.m.packages[x.Name()], name)
 	})
 }
 
@@ -91,7 +91,7 @@ func (p *proposal) withGenerator(locales []Resource) []Resource {
 		return locales
 	}
 	for _, r := range p.roles {
-		r.Resources = slices.DeleteFunc(r.Resources, func(other Resource) bool { return other.Type != "" && other.ID() == x.ID() })
+		r.remove(func(other Resource) bool { return other.Type != "" && other.ID() == x.ID() })
 	}
 	return append([]Resource{x}, locales...)
 }

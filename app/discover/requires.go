@@ -2,7 +2,6 @@ package discover
 
 import (
 	"cmp"
-	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -60,30 +59,6 @@ func (m *Machine) promote(changed []*file) {
 			u.of.base, u.of.Automatic = false, false
 		}
 	}
-}
-
-func (p *proposal) sortedRoles() (all []*Role) {
-	for _, name := range slices.Sorted(maps.Keys(p.roles)) {
-		all = append(all, p.roles[name])
-	}
-	return all
-}
-
-// find returns the first role with a resource of its own that matches, or nil.
-func (p *proposal) find(matches func(Resource) bool) *Role {
-	for _, r := range p.sortedRoles() {
-		if slices.ContainsFunc(r.Resources, func(x Resource) bool { return !x.isRepeated && matches(x) }) {
-			return r
-		}
-	}
-	return nil
-}
-
-func (p *proposal) declarer(id string) *Role {
-	return p.find(func(x Resource) bool { return x.ID() == id })
-}
-func (p *proposal) owner(path string) *Role {
-	return p.find(func(x Resource) bool { return x.path() == path })
 }
 
 // add adds a resource to a role, unless it is declared.
@@ -146,7 +121,7 @@ func (p *proposal) packageFor(r *Role, candidates []*pkg) (name string, isUnrela
 	brings := func(x Resource) bool {
 		asked := p.m.packages[x.Name()]
 		return x.Type == "package" && asked != nil && slices.ContainsFunc(candidates, func(of *pkg) bool {
-			return of == asked || p.m.reaches(asked, of.Name, map[string]bool{})
+			return of == asked || p.m.reaches(asked, of.Name)
 		})
 	}
 	if slices.ContainsFunc(r.Resources, brings) {
@@ -236,7 +211,7 @@ func (p *proposal) link(all []*Role) {
 		func(r *Role) []*Role { return r.parents },
 		func(r *Role) []*Role { // a database server needs its locales, and files need their file system
 			return having(func(x Resource) bool {
-				return slices.ContainsFunc(r.Resources, func(own Resource) bool {
+				return (x.Type == "locale" || x.Type == "mount") && slices.ContainsFunc(r.Resources, func(own Resource) bool {
 					return x.Type == "locale" && own.Type == "package" && strings.HasPrefix(own.Name(), "postgresql") ||
 						x.Type == "mount" && (subpath.Within(own.path(), x.Name()) || own.Type == "package" && subpath.Within(x.Name(), "/var"))
 				})

@@ -14,7 +14,7 @@ func (p *proposal) separateSharedFiles() {
 	for _, name := range slices.Sorted(maps.Keys(p.units)) {
 		for _, u := range p.units[name] {
 			if u.runs() {
-				readings[p.roles[name]] = append(readings[p.roles[name]], p.m.readingOf(u))
+				readings[p.roles[name]] = append(readings[p.roles[name]], p.readingOf(u))
 			}
 		}
 	}
@@ -25,7 +25,7 @@ func (p *proposal) separateSharedFiles() {
 			}
 			shared := p.role(roleShared, "Files that the services of several roles read.")
 			shared.Resources = append(shared.Resources, x)
-			r.Resources = slices.DeleteFunc(r.Resources, func(other Resource) bool { return other.ID() == x.ID() })
+			r.remove(func(other Resource) bool { return other.ID() == x.ID() })
 			r.after = append(r.after, shared)
 		}
 	}

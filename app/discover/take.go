@@ -87,10 +87,11 @@ func (m *Machine) Take(ids []string, role string, known Declared) ([]*Role, erro
 		}
 	}
 	var all []*Role
+	needed := p.m.neededPackages()
 	for _, r := range p.sortedRoles() {
 		p.folders(r)
 		p.needReaders(r)
-		p.recommendations(r)
+		p.recommendations(r, needed)
 		p.addServiceSteps(r)
 		p.newInputs(r)
 		p.keepOnlyEdits(r)
@@ -179,7 +180,7 @@ func (p *proposal) takeFile(path string) (*Role, []Resource, error) {
 	r := p.roleFor(f)
 	if earlier := p.owner(f.path); earlier != nil { // it was named twice, or came with its unit
 		r = earlier
-		r.Resources = slices.DeleteFunc(r.Resources, func(x Resource) bool { return x.path() == f.path })
+		r.remove(func(x Resource) bool { return x.path() == f.path })
 	}
 	r.addFile(p.m, f)
 	return r, nil, nil

@@ -25,26 +25,29 @@ func (p *proposal) workingDirectories() {
 
 // addInputs makes a unit react to the files that it reads, in whichever role they are, and test them first.
 func (p *proposal) addInputs(r *Role, x *Resource, u *unit) {
-	reading := p.m.readingOf(u)
+	reading := p.readingOf(u)
 	sharesRole := r.Name == roleSystem || u.of != nil && u.of.Source == "systemd"
 	isOwn := func(other *Role) bool { return other == r && !sharesRole }
-	var unread []string
+	unread := map[string]bool{}
 	for _, other := range p.sortedRoles() {
 		for _, candidate := range other.Resources {
 			if !reading.includes(candidate, isOwn(other)) {
-				unread = append(unread, candidate.ID())
+				unread[candidate.ID()] = true
 			}
 		}
 	}
+	exact := map[string]bool{}
 	isExact := func(pattern string) bool {
-		compiled := catalog.Pattern(pattern)
-		return !slices.ContainsFunc(unread, func(id string) bool { return catalog.Meets(compiled, id) })
+		if _, isKnown := exact[pattern]; !isKnown {
+			exact[pattern] = !slices.ContainsFunc(slices.Collect(maps.Keys(unread)), inputMatcher([]string{pattern}))
+		}
+		return exact[pattern]
 	}
 
 	inputs := map[string][]string{}
 	for _, other := range p.sortedRoles() {
 		for _, input := range other.Resources {
-			if slices.Contains(unread, input.ID()) {
+			if unread[input.ID()] {
 				continue
 			}
 			x.inputRoles = append(x.inputRoles, other)
@@ -90,7 +93,7 @@ func (p *proposal) placeUnits(all []*Role) {
 			if home == r {
 				continue
 			}
-			r.Resources = slices.DeleteFunc(r.Resources, func(y Resource) bool { return y.ID() == x.ID() })
+			r.remove(func(y Resource) bool { return y.ID() == x.ID() })
 			x.Comment = strings.TrimSpace("This unit of the role " + r.Name + " is here, because it reads files of this role.\n" + x.Comment)
 			home.Resources = append(home.Resources, x)
 		}
@@ -104,15 +107,17 @@ func (r *Role) markUnread() {
 		ofUnits = slices.Concat(ofUnits, x.list(services.Restart.Field()), x.list(services.Reload.Field()))
 		ofCommands = append(ofCommands, x.list("run_on")...)
 	}
+	isOfUnit, isOfCommand := inputMatcher(ofUnits), inputMatcher(ofCommands)
+
 	hasInputs := map[string]bool{}
 	for _, x := range r.Resources {
-		if dir := filepath.Dir(x.path()); x.isAmong(ofUnits) && !slices.Contains(shared, dir) {
+		if dir := filepath.Dir(x.path()); x.path() != "" && isOfUnit(x.ID()) && !slices.Contains(shared, dir) {
 			hasInputs[dir] = true
 		}
 	}
 	for i, x := range r.Resources {
 		isPresent := x.Type != "directory" && x.path() != "" && x.Text("state") != "absent"
-		if isPresent && hasInputs[filepath.Dir(x.path())] && !x.isAmong(ofUnits) && !x.isAmong(ofCommands) {
+		if isPresent && hasInputs[filepath.Dir(x.path())] && !isOfUnit(x.ID()) && !isOfCommand(x.ID()) {
 			r.Resources[i].Comment = strings.TrimSpace(x.Comment + "\nAdopt found no service of this role that loads this file.\nlint:allow " + lint.RuleInputs)
 		}
 	}
@@ -124,7 +129,15 @@ func (r Resource) list(name string) []string {
 	return items
 }
 
-// isAmong reports whether a list of inputs names the resource.
-func (r Resource) isAmong(inputs []string) bool {
-	return slices.ContainsFunc(inputs, func(input string) bool { return catalog.Meets(catalog.Pattern(input), r.ID()) })
+// inputMatcher returns a function that reports whether a list of inputs names an id.
+func inputMatcher(inputs []string) func(id string) bool {
+	var matchers []func(id string) bool
+	for _, input := range inputs {
+		pattern := catalog.Pattern(input)
+		matchers = append(matchers, func(id string) bool { return catalog.Meets(pattern, id) })
+	}
+
+	return func(id string) bool {
+		return slices.ContainsFunc(matchers, func(matches func(string) bool) bool { return matches(id) })
+	}
 }

@@ -43,7 +43,7 @@ func expectReaders(t *testing.T, h Host, want map[string]string) {
 		}
 		var readers []string
 		for _, x := range all {
-			if all[at].isAmong(slices.Concat(x.list("restart_on"), x.list("reload_on"))) {
+			if inputMatcher(slices.Concat(x.list("restart_on"), x.list("reload_on")))(all[at].ID()) {
 				readers = append(readers, strings.TrimSuffix(x.Name(), ".service"))
 			}
 		}

@@ -38,6 +38,9 @@ type unit struct {
 	// quadlets are the generated service of a container, and those of its images, volumes and
 	// networks.
 	quadlets []unitfile.QuadletService
+	// text and mentioned cache unitText and mentions.
+	text      *string
+	mentioned []string
 }
 
 // readUnits asks systemd about all units that can be declared.

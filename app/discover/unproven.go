@@ -216,9 +216,8 @@ func (m *Machine) configuresProgram(f *file) bool {
 		}
 	}
 
-	for _, p := range m.packages {
-		isAsked := !p.Automatic && !p.base
-		if sources[p.Source] && isAsked && !m.supportsKnownService(p.Source) {
+	for source := range sources {
+		if slices.ContainsFunc(m.bySource[source], (*pkg).isAsked) && !m.supportsKnownService(source) {
 			return true
 		}
 	}
