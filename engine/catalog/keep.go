@@ -6,7 +6,6 @@ import (
 	"gyrum.ai/engine/catalog/internal/expand"
 	"gyrum.ai/engine/catalog/internal/keep"
 	"gyrum.ai/internal/drift"
-	"gyrum.ai/internal/manifest/document"
 	"gyrum.ai/internal/record/manualedit"
 	"gyrum.ai/internal/util/words"
 )
@@ -37,19 +36,7 @@ func (c *Catalog) rendering(host string, plan *HostPlan) *keep.Rendering {
 		return compiled.Origins((&lookups{catalog: c, host: plan.record, role: role}).request(settings))
 	}
 
-	r.Hosts, r.Render = c.hosts, c.renderHosts
-	r.RolesOf = func(name string) (names []string, isKnown bool) {
-		h, _ := c.host(name)
-		if h == nil {
-			return nil, false
-		}
-		rec, _ := c.catalog()
-		for _, u := range c.effective(h, rec, &document.Report{}) {
-			names = append(names, u.name)
-		}
-		return names, true
-	}
-
+	r.Hosts, r.Render, r.RolesOf = c.hosts, c.renderHosts, c.RolesOf
 	r.With = func(files map[string][]byte) (*keep.Rendering, []keep.Mistake) { return c.renderingWith(host, files) }
 	r.Close = func() { c.Close() }
 	return r

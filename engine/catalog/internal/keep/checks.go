@@ -121,9 +121,9 @@ func (r *round) allows(t *trial, effect manualedit.Effect) bool {
 
 // reaching returns the writers that change a role which a host may have.
 func (r *round) reaching(host string) []*trial {
-	roles, isKnown := r.base.RolesOf(host)
+	roles := r.base.RolesOf(host)
 	return slices.DeleteFunc(slices.Clone(r.writers), func(t *trial) bool {
-		return !t.changesRole() || isKnown && !slices.Contains(roles, t.declared.Role)
+		return !t.changesRole() || roles != nil && !slices.Contains(roles, t.declared.Role)
 	})
 }
 

@@ -192,8 +192,8 @@ func roleOf(file string) string {
 
 // mayHave reports whether a host, which need not be valid, may have one of some roles.
 func (k *keeper) mayHave(host string, roles map[string]bool) bool {
-	own, isKnown := k.base.RolesOf(host)
-	if !isKnown {
+	own := k.base.RolesOf(host)
+	if own == nil {
 		own = slices.Collect(maps.Keys(roles))
 	}
 	return slices.ContainsFunc(own, func(role string) bool { return role != "" && roles[role] })

@@ -27,8 +27,8 @@ type Rendering struct {
 	// Hosts has the sorted names of all hosts, and Render renders some of them, in any order.
 	Hosts  []string
 	Render func(hosts []string, visit func(name string, resources []drift.Resource, isValid bool))
-	// RolesOf returns the names of the roles of a host, even if they have errors.
-	RolesOf func(host string) (roles []string, isKnown bool)
+	// RolesOf returns the names of the roles of a host, or nil if its record cannot be read.
+	RolesOf func(host string) []string
 
 	// With renders the same host with other contents in some files. Close releases its result.
 	With  func(files map[string][]byte) (*Rendering, []Mistake)
