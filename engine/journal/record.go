@@ -153,9 +153,9 @@ type End struct {
 	Error       string `json:"error,omitempty"`
 }
 
-// encode returns the record's line without its newline.
-func (r Record) encode() ([]byte, error) {
-	line, err := canonical.Marshal(r)
+// appendTo appends the record's line without its newline.
+func (r Record) appendTo(text []byte) ([]byte, error) {
+	line, err := canonical.Append(text, r)
 	if err != nil {
 		return nil, fmt.Errorf("journal: %s record: %w", r.Kind, err)
 	}

@@ -1,7 +1,6 @@
 package journal
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -43,6 +42,7 @@ type Run struct {
 	plan        string            // the hash of the pass's plan
 	open        map[string]bool   // ids of resources whose intent has no outcome yet
 	lastIntents map[string]Intent // the last intent of each resource, by the resource's id
+	text        []byte            // the buffer of writeAll
 	err         error
 }
 
@@ -280,19 +280,20 @@ func (r *Run) writeAll(records []Record, durable bool) error {
 		return r.err
 	}
 	seq, prev := r.seq, r.prev
-	encoded := make([][]byte, 0, len(records)+1)
+	text := r.text[:0]
 	var err error
 	for _, rec := range records {
 		rec.Run, rec.Seq, rec.Synced, rec.Prev, rec.Time = r.id, seq, r.synced, prev, r.clock().UTC().Truncate(time.Microsecond)
-		var line []byte
-		if line, err = rec.encode(); err != nil {
+		start := len(text)
+		if text, err = rec.appendTo(text); err != nil {
 			break
 		}
-		seq, prev = seq+1, canonical.Digest(line)
-		encoded = append(encoded, line)
+		seq, prev = seq+1, canonical.Digest(text[start:])
+		text = append(text, '\n')
 	}
 	if err == nil {
-		err = r.appendText(bytes.Join(append(encoded, nil), []byte{'\n'}))
+		r.text = text
+		err = r.appendText(text)
 	}
 	if err == nil && durable {
 		err = r.sync()

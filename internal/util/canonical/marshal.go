@@ -26,13 +26,16 @@ const maxExact = 1 << 53
 func Marshal(v any) ([]byte, error) {
 	buffer := buffers.Get().(*[]byte)
 	defer buffers.Put(buffer)
-	text, err := appendValue((*buffer)[:0], reflect.ValueOf(v))
+	text, err := Append((*buffer)[:0], v)
 	if err != nil {
 		return nil, err
 	}
 	*buffer = text
 	return slices.Clone(text), nil
 }
+
+// Append appends what Marshal returns.
+func Append(dst []byte, v any) ([]byte, error) { return appendValue(dst, reflect.ValueOf(v)) }
 
 // buffers spare Marshal the copies of a growing text.
 var buffers = sync.Pool{New: func() any { return new([]byte) }}
@@ -48,40 +51,90 @@ func appendValue(dst []byte, v reflect.Value) ([]byte, error) {
 	if !v.IsValid() {
 		return append(dst, "null"...), nil
 	}
-	t, kind := v.Type(), v.Kind()
-	methods := t.NumMethod() > 0 // Implements is slow
-	switch {
-	case kind == reflect.String && !methods: // the most frequent one
-		return AppendString(dst, v.String()), nil
-	case (kind == reflect.Pointer || kind == reflect.Interface || kind == reflect.Map || kind == reflect.Slice) && v.IsNil():
-		return append(dst, "null"...), nil
-	case t == rawMessage:
-		return appendRaw(dst, v.Bytes())
-	case methods && t != timeType && t.Implements(jsonMarshaler): // the JSON of a time is its text
-		return appendPlain(dst, v)
-	case methods && t.Implements(textMarshaler):
-		text, err := v.Interface().(encoding.TextMarshaler).MarshalText()
-		return AppendString(dst, string(text)), err
-	case kind == reflect.Pointer || kind == reflect.Interface:
-		return appendValue(dst, v.Elem())
-	case kind == reflect.String:
-		return AppendString(dst, v.String()), nil
-	case kind == reflect.Bool:
-		return strconv.AppendBool(dst, v.Bool()), nil
-	case v.CanInt() && (v.Int() > maxExact || v.Int() < -maxExact), v.CanUint() && v.Uint() > maxExact:
-		return nil, fmt.Errorf("integer %v is too large for a JSON number", v)
-	case v.CanInt():
-		return strconv.AppendInt(dst, v.Int(), 10), nil
-	case v.CanUint():
-		return strconv.AppendUint(dst, v.Uint(), 10), nil
-	case kind == reflect.Array, kind == reflect.Slice && t.Elem().Kind() != reflect.Uint8:
-		return appendArray(dst, v)
-	case kind == reflect.Map:
-		return appendMap(dst, v)
-	case kind == reflect.Struct:
-		return appendStruct(dst, v)
+	return encoderOf(v.Type())(dst, v)
+}
+
+// encoder appends a value of one type.
+type encoder func(dst []byte, v reflect.Value) ([]byte, error)
+
+var encoders sync.Map // reflect.Type -> encoder
+
+func encoderOf(t reflect.Type) encoder {
+	if known, ok := encoders.Load(t); ok {
+		return known.(encoder)
 	}
-	return appendPlain(dst, v)
+
+	encode := newEncoder(t)
+	if k := t.Kind(); k == reflect.Pointer || k == reflect.Interface || k == reflect.Map || k == reflect.Slice {
+		encode = orNull(encode)
+	}
+	encoders.Store(t, encode)
+	return encode
+}
+
+// lazyEncoder puts encoderOf off until there is a value, because a type can contain itself.
+func lazyEncoder(t reflect.Type) func() encoder {
+	return sync.OnceValue(func() encoder { return encoderOf(t) })
+}
+
+func orNull(encode encoder) encoder {
+	return func(dst []byte, v reflect.Value) ([]byte, error) {
+		if v.IsNil() {
+			return append(dst, "null"...), nil
+		}
+		return encode(dst, v)
+	}
+}
+
+// newEncoder returns the encoder for the values of a type that are not nil.
+func newEncoder(t reflect.Type) encoder {
+	switch kind := t.Kind(); {
+	case t == rawMessage:
+		return func(dst []byte, v reflect.Value) ([]byte, error) { return appendRaw(dst, v.Bytes()) }
+	case t == timeType:
+		return appendTime
+	case t.Implements(jsonMarshaler):
+		return appendPlain
+	case t.Implements(textMarshaler):
+		return appendText
+	case kind == reflect.Pointer || kind == reflect.Interface:
+		return func(dst []byte, v reflect.Value) ([]byte, error) { return appendValue(dst, v.Elem()) }
+	case kind == reflect.String:
+		return func(dst []byte, v reflect.Value) ([]byte, error) { return AppendString(dst, v.String()), nil }
+	case kind == reflect.Bool:
+		return func(dst []byte, v reflect.Value) ([]byte, error) { return strconv.AppendBool(dst, v.Bool()), nil }
+	case kind >= reflect.Int && kind <= reflect.Uintptr:
+		return appendInteger
+	case kind == reflect.Array, kind == reflect.Slice && t.Elem().Kind() != reflect.Uint8:
+		return appendArray
+	case kind == reflect.Map:
+		return appendMap
+	case kind == reflect.Struct:
+		fields := fieldsOf(t)
+		return func(dst []byte, v reflect.Value) ([]byte, error) { return appendStruct(dst, v, fields) }
+	}
+	return appendPlain
+}
+
+func appendTime(dst []byte, v reflect.Value) ([]byte, error) {
+	at, _ := reflect.TypeAssert[time.Time](v)
+	dst, err := at.AppendText(append(dst, '"'))
+	return append(dst, '"'), err
+}
+
+func appendText(dst []byte, v reflect.Value) ([]byte, error) {
+	text, err := v.Interface().(encoding.TextMarshaler).MarshalText()
+	return AppendString(dst, string(text)), err
+}
+
+func appendInteger(dst []byte, v reflect.Value) ([]byte, error) {
+	switch {
+	case v.CanInt() && v.Int() <= maxExact && v.Int() >= -maxExact:
+		return strconv.AppendInt(dst, v.Int(), 10), nil
+	case v.CanUint() && v.Uint() <= maxExact:
+		return strconv.AppendUint(dst, v.Uint(), 10), nil
+	}
+	return nil, fmt.Errorf("integer %v is too large for a JSON number", v)
 }
 
 // appendPlain appends a value that encoding/json writes without losing anything.
@@ -94,13 +147,14 @@ func appendPlain(dst []byte, v reflect.Value) ([]byte, error) {
 }
 
 func appendArray(dst []byte, v reflect.Value) ([]byte, error) {
+	encode := encoderOf(v.Type().Elem())
 	dst = append(dst, '[')
 	for i := range v.Len() {
 		if i > 0 {
 			dst = append(dst, ',')
 		}
 		var err error
-		if dst, err = appendValue(dst, v.Index(i)); err != nil {
+		if dst, err = encode(dst, v.Index(i)); err != nil {
 			return nil, err
 		}
 	}
@@ -111,21 +165,34 @@ func appendMap(dst []byte, v reflect.Value) ([]byte, error) {
 	if v.Type().Key().Kind() != reflect.String {
 		return nil, fmt.Errorf("a %s has no JSON form: its keys are not strings", v.Type())
 	}
+
+	// The values are written behind dst, and the object behind them then takes their place.
+	start, encode := len(dst), encoderOf(v.Type().Elem())
+	key, value := reflect.New(v.Type().Key()).Elem(), reflect.New(v.Type().Elem()).Elem()
 	members := make([]member, 0, v.Len())
+	var err error
 	for it := v.MapRange(); it.Next(); {
-		value, err := appendValue(nil, it.Value())
-		if err != nil {
+		key.SetIterKey(it)
+		value.SetIterValue(it)
+		from := len(dst)
+		if dst, err = encode(dst, value); err != nil {
 			return nil, err
 		}
-		members = append(members, member{Text(it.Key().String()), value})
+		members = append(members, member{Text(key.String()), dst[from:]})
 	}
-	return appendObject(dst, members)
+
+	end := len(dst)
+	if dst, err = appendObject(dst, members); err != nil {
+		return nil, err
+	}
+	return append(dst[:start], dst[end:]...), nil
 }
 
-func appendStruct(dst []byte, v reflect.Value) ([]byte, error) {
+func appendStruct(dst []byte, v reflect.Value, fields []field) ([]byte, error) {
 	dst = append(dst, '{')
 	last := ""
-	for _, f := range fieldsOf(v.Type()) {
+	for i := range fields {
+		f := &fields[i]
 		fv := v.FieldByIndex(f.index)
 		if f.omitEmpty && isEmpty(fv) || f.omitZero && fv.IsZero() {
 			continue
@@ -139,7 +206,7 @@ func appendStruct(dst []byte, v reflect.Value) ([]byte, error) {
 		last = f.name
 		dst = append(dst, f.key...)
 		var err error
-		if dst, err = appendValue(dst, fv); err != nil {
+		if dst, err = f.encoder()(dst, fv); err != nil {
 			return nil, fmt.Errorf("%s: %w", last, err)
 		}
 	}
@@ -151,6 +218,7 @@ type field struct {
 	key                 []byte // the name as JSON, with the colon
 	index               []int
 	omitEmpty, omitZero bool
+	encoder             func() encoder
 }
 
 var fieldCache sync.Map // reflect.Type -> []field
@@ -174,7 +242,7 @@ func fieldsOf(t reflect.Type) []field {
 		if !sf.IsExported() || name == "-" {
 			continue
 		}
-		f := field{name: cmp.Or(name, sf.Name), index: []int{i}}
+		f := field{name: cmp.Or(name, sf.Name), index: []int{i}, encoder: lazyEncoder(sf.Type)}
 		for o := range strings.SplitSeq(options, ",") {
 			f.omitEmpty = f.omitEmpty || o == "omitempty"
 			f.omitZero = f.omitZero || o == "omitzero"

@@ -2,7 +2,9 @@ package canonical
 
 import (
 	"bytes"
+	"encoding/binary"
 	"encoding/json"
+	"math/bits"
 	"slices"
 )
 
@@ -44,6 +46,27 @@ func anyMembers(raw []byte) (o Object) {
 		o = append(o, Member{[]byte(name), value})
 	}
 	return o
+}
+
+// Elements returns the elements of an array. They share the memory of its text. ok is false unless
+// the text is surely a canonical array.
+func Elements(raw []byte) (elements []json.RawMessage, ok bool) {
+	if len(raw) < 2 || raw[0] != '[' {
+		return nil, false
+	}
+
+	for at := 1; at < len(raw); {
+		end, ok := scanValue(raw, at, 1)
+		if !ok || end == len(raw) {
+			return nil, string(raw) == "[]"
+		}
+		elements = append(elements, raw[at:end:end])
+		if raw[end] != ',' {
+			return elements, string(raw[end:]) == "]"
+		}
+		at = end + 1
+	}
+	return nil, false
 }
 
 // Get returns the text of a member. It is nil if there is none.
@@ -144,12 +167,8 @@ func scanMember(in []byte, at, depth int, last []byte) (name []byte, value, end 
 		return nil, 0, at, false
 	}
 	start := at + 1
-	for at = start; at < len(in) && in[at] != '"'; at++ {
-		if c := in[at]; c < 0x20 || c >= 0x80 || c == '\\' {
-			return nil, 0, at, false // the order of other names is not that of their bytes
-		}
-	}
-	if at+1 >= len(in) || in[at+1] != ':' {
+	at = skipPlain(in, start) // the order of other names is not that of their bytes
+	if at+1 >= len(in) || in[at] != '"' || in[at+1] != ':' {
 		return nil, 0, at, false
 	}
 	name = in[start:at]
@@ -160,8 +179,26 @@ func scanMember(in []byte, at, depth int, last []byte) (name []byte, value, end 
 	return name, at + 2, end, ok
 }
 
+// skipPlain returns the position of the next byte that is a quote, a backslash or no printable ASCII.
+func skipPlain(in []byte, at int) int {
+	const ones, highBits = 0x0101010101010101, 0x8080808080808080
+	for ; at+8 <= len(in); at += 8 {
+		// A subtraction sets the high bit of a byte that is too small, and of no byte before it.
+		word := binary.LittleEndian.Uint64(in[at:])
+		special := (word | (word - ones*' ') | ((word ^ ones*'"') - ones) | ((word ^ ones*'\\') - ones)) & highBits
+		if special != 0 {
+			return at + bits.TrailingZeros64(special)/8
+		}
+	}
+
+	for at < len(in) && in[at] >= ' ' && in[at] < 0x80 && in[at] != '"' && in[at] != '\\' {
+		at++
+	}
+	return at
+}
+
 func scanString(in []byte, at int) (end int, ok bool) {
-	for at++; at < len(in); at++ {
+	for at = skipPlain(in, at+1); at < len(in); at = skipPlain(in, at+1) {
 		switch c := in[at]; {
 		case c == '"':
 			return at + 1, true

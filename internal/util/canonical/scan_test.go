@@ -1,6 +1,9 @@
 package canonical
 
-import "testing"
+import (
+	"fmt"
+	"testing"
+)
 
 var canonicalTexts = []string{
 	`null`, `true`, `0`, `-1`, `123456789012345`, `""`, `"a\n\"\\b"`, `"ü"`, `[]`, `{}`, `[1,[],{"a":null}]`, `{"":1,"a":{"b":[false]},"b":"x"}`,
@@ -34,6 +37,38 @@ func TestIsCanonicalKnowsUsualTexts(t *testing.T) {
 	for _, text := range canonicalTexts {
 		if !isCanonical([]byte(text)) {
 			t.Errorf("%s is written anew", text)
+		}
+	}
+}
+
+func TestSkipPlainFindsEachByteAtEachPosition(t *testing.T) {
+	for c := range 256 {
+		for at := range 20 {
+			text := []byte(" !#[]~ 0123456789abc")
+			text[at] = byte(c)
+
+			want := len(text)
+			if c < ' ' || c >= 0x80 || c == '"' || c == '\\' {
+				want = at
+			}
+			if got := skipPlain(text, 0); got != want {
+				t.Fatalf("skipPlain(%q) = %d, want %d", text, got, want)
+			}
+		}
+	}
+}
+
+func TestElementsAcceptsOnlyCanonicalArrays(t *testing.T) {
+	accepted := map[string]string{`[]`: `[]`, `[1]`: `[1]`, `[{"a":[1,2]},"],",null]`: `[{"a":[1,2]} "]," null]`}
+	for text, want := range accepted {
+		if got, ok := Elements([]byte(text)); !ok || fmt.Sprintf("%s", got) != want {
+			t.Errorf("Elements(%s) = %s, %v", text, got, ok)
+		}
+	}
+
+	for _, text := range []string{``, `[`, `[1`, `[1,`, `[1,]`, `[,]`, `[1]]`, `[]]`, `[1 ]`, `[1.5]`, `{}`, `null`} {
+		if got, ok := Elements([]byte(text)); ok {
+			t.Errorf("Elements(%s) = %s", text, got)
 		}
 	}
 }
