@@ -28,7 +28,7 @@ func (t Tree) glob(pattern string, unchecked bool) (found []string, err error) {
 	base := strings.ReplaceAll(path.Base(pattern), "[!", "[^")
 	for _, dir := range dirs {
 		var names []string
-		is, real, unread := t.Follow(dir)
+		is, real, unread := t.follow(dir, false)
 		if unread == nil && is.Kind == fsys.KindDirectory {
 			names, _, unread = t.names(real, math.MaxInt32, unchecked)
 		}

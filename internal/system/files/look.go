@@ -1,6 +1,7 @@
 package files
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -114,16 +115,23 @@ func (t Tree) Exists(p string) (exists bool, kind string, err error) {
 
 // Follow describes what a path leads to in the end, as stat(2) does, and returns the path without symlinks. A
 // dangling link leads to nothing. Follow does not check who owns the directories on the way.
-func (t Tree) Follow(p string) (s Stat, real string, err error) {
+func (t Tree) Follow(p string) (s Stat, real string, err error) { return t.follow(p, true) }
+
+// follow is Follow with the parameter access of stat.
+func (t Tree) follow(p string, access bool) (s Stat, real string, err error) {
 	if _, err := cleanPath(p); err != nil {
 		return Stat{}, "", err
 	}
 
-	// Most paths name a regular file without any symlink, and its directory is often open already.
+	// Most paths have no symlink, and their directory is often open already.
 	if resolved, err := t.Resolve(p); err == nil && resolved == p {
-		s, err = t.stat(p, true, true)
-		if err == nil && s.Kind == fsys.KindFile {
+		s, err = t.stat(p, true, access)
+		switch {
+		case err != nil || s.Kind == fsys.KindSymlink || s.BadParent != nil:
+		case s.Exists:
 			return s, p, nil
+		default:
+			return Stat{MissingParent: cmp.Or(s.MissingParent, p)}, "", nil
 		}
 	}
 
@@ -144,7 +152,7 @@ func (t Tree) Follow(p string) (s Stat, real string, err error) {
 	default:
 		return Stat{MissingParent: end.missing, BadParent: end.bad}, "", nil
 	}
-	s, err = t.stat(real, true, true)
+	s, err = t.stat(real, true, access)
 	return s, real, err
 }
 

@@ -201,3 +201,25 @@ func answersAbout(t *testing.T, tree files.Tree, p string) string {
 	}
 	return fmt.Sprint(string(stats), checkedErr, uncheckedErr, real, resolveErr)
 }
+
+func TestAGlobOpensOnlyTheDirectoryThatItLists(t *testing.T) {
+	fs := hosttest.NewFS(hosttest.NewPower())
+	fs.AddFile("/etc/d/a.conf", "", 0o644)
+	c := &counting{ReadFS: fs}
+	tree := files.Tree{FS: c, DirCache: &files.DirCache{}}
+
+	for _, test := range []struct {
+		pattern       string
+		found, opened int
+	}{
+		{"/etc/d/*.conf", 1, 5}, // the cache gets / and /etc with and without checks
+		{"/etc/d/*.conf", 1, 1},
+		{"/etc/missing/*", 0, 0},
+	} {
+		c.opened = 0
+		found, err := tree.Glob(test.pattern)
+		if err != nil || len(found) != test.found || c.opened != test.opened {
+			t.Errorf("%s: found %v and opened %d directories: %v", test.pattern, found, c.opened, err)
+		}
+	}
+}
