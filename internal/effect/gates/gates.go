@@ -37,7 +37,9 @@ var table = []struct {
 	{lazy.Regexp(`/(authorized_principals[^/]*|[^/]*htpasswd[^/]*|pg_(hba|ident)\.conf|users\.acl)$`), Grants},
 	{lazy.Regexp(`^/etc/(exports|dovecot/(users|passwd)|wireguard/.+)$`), Grants},
 	{lazy.Regexp(`^/etc/(ssh/sshd_config.*|pam\.d/.+|security/access\..+|hosts\.(allow|deny)|nologin)$`), Restricts | AffectsLogin},
-	{lazy.Regexp(`^/etc/(ssh/.*revoked.*|(iptables|ufw)/.+|nftables.*)$|^/.*\.crl$|/crl\.pem$`), Restricts},
+	{lazy.Regexp(`^/etc/(ssh/.*revoked.*|(iptables|ufw)/.+|nftables.*)$`), Restricts},
+	{lazy.Regexp(`^/.*\.crl$`), Restricts},
+	{lazy.Regexp(`/crl\.pem$`), Restricts},
 	{lazy.Regexp(`^/etc/(ssh(/(sshd|ssh_host_).*)?|sudo.*|pam\.d|security(/.*)?|nsswitch\.conf|fail2ban/.*)$`), AffectsLogin},
 
 	{lazy.Regexp(`^(nftables|ufw|firewalld|netfilter-persistent|ip6?tables)\.service$`), Restricts},

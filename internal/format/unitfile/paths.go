@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"gyrum.ai/internal/util/subpath"
+
 	"gyrum.ai/internal/util/lazy"
 )
 
@@ -53,7 +55,7 @@ func Local(dropIn string) bool {
 // Holds reports whether systemd reads a file for some unit: as its own file, as a drop-in, or as a link that enables it.
 func Holds(file string) bool {
 	file = clean(file)
-	return slices.ContainsFunc(folders, func(dir string) bool { return strings.HasPrefix(file, dir+"/") })
+	return slices.ContainsFunc(folders, func(dir string) bool { return subpath.Below(file, dir) })
 }
 
 // UnitOf returns the unit whose definition a file is a part of. For a file of a template that is the template. It returns

@@ -127,11 +127,12 @@ func Readers(file string) []Service {
 	var found []Service
 	rows := All()
 	for i := range rows {
-		mayRead := rows[i].Instances != "" || matchesAny(rows[i].Paths, file) // a row is too large to copy each
+		row := &rows[i] // it is too large to copy each
+		mayRead := row.Instances != "" && matches(row.Instances, file) || matchesAny(row.Paths, file)
 		if !mayRead {
 			continue
 		}
-		s, ok := rows[i].instanceAt(file)
+		s, ok := row.instanceAt(file)
 		if ok && s.Covers(file) {
 			found = append(found, s)
 		}
