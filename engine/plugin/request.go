@@ -2,7 +2,6 @@ package plugin
 
 import (
 	"encoding/json"
-	"fmt"
 
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/util/canonical"
@@ -10,8 +9,19 @@ import (
 
 // These functions build requests as canonical JSON. They join parts that are already canonical.
 
+// beginRequest returns the start of a request, with room for a list of about this size.
+func beginRequest(size int) []byte {
+	const start = `{"resources":[`
+	return append(make([]byte, 0, len(start)+size+len(`]}`)), start...)
+}
+
 func observeRequest(rs []drift.Resource) []byte {
-	b := []byte(`{"resources":[`)
+	size := 0
+	for i := range rs {
+		size += len(rs[i].View) + 1
+	}
+
+	b := beginRequest(size)
 	for i, r := range rs {
 		if i > 0 {
 			b = append(b, ',')
@@ -22,7 +32,14 @@ func observeRequest(rs []drift.Resource) []byte {
 }
 
 func diffRequest(in []drift.DiffInput) ([]byte, error) {
-	b := []byte(`{"resources":[`)
+	const names = len(`{"changing":{},"declared":,"facts":null,"observed":null},`)
+	size := 0
+	for i := range in {
+		d := &in[i]
+		size += names + len(d.Resource.View) + len(d.Observation.Facts) + len(d.Observation.Observed)
+	}
+
+	b := beginRequest(size)
 	for i, d := range in {
 		if i > 0 {
 			b = append(b, ',')
@@ -47,28 +64,26 @@ func diffRequest(in []drift.DiffInput) ([]byte, error) {
 
 // applyAllRequest is the request for the actions of a group.
 func applyAllRequest(actions []drift.ApplyInput) ([]byte, error) {
-	b := []byte(`{"resources":[`)
+	b := beginRequest(len(actions) << 10)
 	for i, a := range actions {
-		one, err := applyRequest(a.Resource, a.Observation, a.Action)
-		if err != nil {
-			return nil, err
-		}
 		if i > 0 {
 			b = append(b, ',')
 		}
-		b = append(b, one...)
+		var err error
+		if b, err = appendApplyRequest(b, a.Resource, a.Observation, a.Action); err != nil {
+			return nil, err
+		}
 	}
 	return append(b, `]}`...), nil
 }
 
-func applyRequest(r drift.Resource, o drift.Observation, a drift.Action) ([]byte, error) {
-	action, err := canonical.Marshal(a)
+func appendApplyRequest(b []byte, r drift.Resource, o drift.Observation, a drift.Action) ([]byte, error) {
+	b, err := canonical.Append(append(b, `{"action":`...), a)
 	if err != nil {
 		return nil, err
 	}
-	b := fmt.Appendf(nil, `{"action":%s,"declared":%s`, action, r.View)
-	b = appendState(b, o)
-	return append(b, '}'), nil
+	b = append(append(b, `,"declared":`...), r.View...)
+	return append(appendState(b, o), '}'), nil
 }
 
 func appendState(b []byte, o drift.Observation) []byte {

@@ -43,7 +43,7 @@ type Store struct {
 type pair struct {
 	manifest       *Manifest
 	observe, apply *sandbox
-	lineage        *Lineage
+	lineage        func() *Lineage
 	// read fills in the manifest once. It is nil if the manifest was complete from the start.
 	read func() error
 }
@@ -81,11 +81,16 @@ func NewStore(modules fs.FS, c CacheConfig, log func(string), options ...StoreOp
 	if err != nil {
 		return nil, err
 	}
-	var lineage *Lineage
+	var lineage func() *Lineage
 	if s.own {
-		if lineage, err = readLineage(modules); err != nil {
-			return nil, err
-		}
+		lineage = sync.OnceValue(func() *Lineage {
+			read, err := readLineage(modules)
+			if err != nil {
+				log(fmt.Sprintf("cannot recognize other builds of the built-in types: %v", err))
+				return &Lineage{}
+			}
+			return read
+		})
 	}
 	for _, name := range names {
 		typ := strings.TrimSuffix(name, ".json")
@@ -162,7 +167,7 @@ type Info struct {
 	Observe string `json:"observe"`
 	Apply   string `json:"apply"`
 	// Lineage is nil unless the type is built into the program.
-	Lineage *Lineage `json:"-"`
+	Lineage func() *Lineage `json:"-"`
 }
 
 // Types returns a description of every plugin, sorted by type. It loads no module. It reads a module file only if the

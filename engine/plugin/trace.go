@@ -84,5 +84,9 @@ func (s *sandbox) traceKey(export string, request []byte) traceKey {
 	if err != nil {
 		panic(err) // a Manifest has only types that JSON can encode
 	}
-	return sha256.Sum256(append(basis, request...))
+
+	hash := sha256.New()
+	hash.Write(basis)
+	hash.Write(request)
+	return traceKey(hash.Sum(nil))
 }

@@ -53,7 +53,15 @@ func sealTrace(key traceKey, traces ...[]byte) []byte {
 }
 
 func encodeTrace(t *trace) []byte {
-	b := binary.AppendUvarint(nil, uint64(len(t.calls)))
+	size := 2 * binary.MaxVarintLen32
+	for _, c := range t.calls {
+		size += len(c.capability) + len(c.request) + len(c.reply) + 2*binary.MaxVarintLen32
+	}
+	for _, r := range t.results {
+		size += len(r) + binary.MaxVarintLen32
+	}
+
+	b := binary.AppendUvarint(make([]byte, 0, size), uint64(len(t.calls)))
 	for _, c := range t.calls {
 		b = appendBytes(b, []byte(c.capability))
 		b = appendBytes(b, c.request)

@@ -167,7 +167,7 @@ func Make(plugins []plugin.Info, old *Lock, add bool) *Lock {
 		}
 		if info.Lineage != nil && !l.Exact {
 			// The digests depend on the Go version. Other builds and later releases recognize the reference build.
-			if b, known := info.Lineage.Reference[info.Type]; known {
+			if b, known := info.Lineage().Reference[info.Type]; known {
 				p.keep(&Pin{Accept: []Modules{{Observe: b.Observe, Apply: b.Apply}}})
 			}
 		}

@@ -26,10 +26,10 @@ func (l *Lock) Admit(info plugin.Info) Admission {
 		return Admission{Problems: problems}
 	}
 	pin := l.Plugins[info.Type]
-	if pin.accepts(info.Lineage.Reference[info.Type]) && pin.restrict(info.Manifest) == nil {
+	if pin.accepts(info.Lineage().Reference[info.Type]) && pin.restrict(info.Manifest) == nil {
 		return Admission{Replaces: "a build with another Go version", Rebuilt: true}
 	}
-	for _, release := range info.Lineage.Released {
+	for _, release := range info.Lineage().Released {
 		build, had := release[info.Type]
 		if pin.accepts(build) {
 			return Admission{Replaces: "release " + build.Release, Granted: pin.restrict(info.Manifest)}

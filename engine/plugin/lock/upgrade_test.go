@@ -11,13 +11,14 @@ import (
 
 // builtIn returns the plugin as part of a program whose reference build of file is 3/4, and whose one predecessor is 1/2.
 func builtIn(i plugin.Info) plugin.Info {
-	i.Lineage = &plugin.Lineage{
+	lineage := &plugin.Lineage{
 		Reference: map[string]plugin.Build{"file": {Observe: digest("3"), Apply: digest("4")}},
 		Released: []map[string]plugin.Build{{
 			"file": {Release: "1.0", Observe: digest("1"), Apply: digest("2")},
 			"env":  {Release: "1.0", Observe: digest("a"), Apply: digest("b")},
 		}},
 	}
+	i.Lineage = func() *plugin.Lineage { return lineage }
 	return i
 }
 
