@@ -133,10 +133,8 @@ func (c *change) addNote(note string) {
 	c.note += note
 }
 
-// markLoadsDue records which loads some changes make due, before they happen. The caller holds mu.
-func (w *Writer) markLoadsDue(ctx context.Context, changes []*change) error {
-	var edits []readers.Edit
-	var editing []*change
+// editsOf returns the edits of the changes that give a path another content, and those changes.
+func editsOf(changes []*change) (edits []readers.Edit, editing []*change) {
 	for _, c := range changes {
 		keepsContent := !c.file.content || c.Before != "" && c.Before == c.After
 		if c.err != nil || keepsContent {
@@ -149,6 +147,12 @@ func (w *Writer) markLoadsDue(ctx context.Context, changes []*change) error {
 		edits = append(edits, edit)
 		editing = append(editing, c)
 	}
+	return edits, editing
+}
+
+// markLoadsDue records which loads some changes make due, before they happen. The caller holds mu.
+func (w *Writer) markLoadsDue(ctx context.Context, changes []*change) error {
+	edits, editing := editsOf(changes)
 	doubts, err := w.readers.MarkLoadsDue(ctx, edits)
 	if err != nil {
 		return err

@@ -85,8 +85,10 @@ func (w *Writer) changeFiles(ctx context.Context, changes []*change) {
 	w.stageFiles(ctx, batch, changes)
 
 	var tests []*readers.Test
-	var looking sync.WaitGroup
-	looking.Go(func() { tests = w.r.readers.TestsOf(ctx, touchedBy(changes)) }) // while the disk works
+	var looking sync.WaitGroup // while the disk works
+	edits, _ := editsOf(changes)
+	looking.Go(func() { tests = w.r.readers.TestsOf(ctx, touchedBy(changes)) })
+	looking.Go(func() { w.readers.Foresee(ctx, edits) })
 	err := batch.Sync()
 	looking.Wait()
 	if err != nil {
@@ -146,6 +148,9 @@ func (w *Writer) makeChanges(ctx context.Context, batch *files.Batch, changes []
 	w.endEffects(begun)
 }
 
+// filesInShare is how many files are worth another goroutine.
+const filesInShare = 32
+
 // stageFiles does what can be done before the turn of each change. Many files are shared out to the processors.
 func (w *Writer) stageFiles(ctx context.Context, batch *files.Batch, changes []*change) {
 	stage := func(batch *files.Batch, changes []*change) {
@@ -161,7 +166,7 @@ func (w *Writer) stageFiles(ctx context.Context, batch *files.Batch, changes []*
 		stage(batch, changes)
 		return
 	}
-	size := max(share, 1+(len(changes)-1)/runtime.GOMAXPROCS(0))
+	size := max(filesInShare, 1+(len(changes)-1)/runtime.GOMAXPROCS(0))
 	var running sync.WaitGroup
 	for len(changes) > 0 {
 		end := min(size, len(changes))

@@ -157,6 +157,9 @@ type Survey struct {
 	links      sync.Map
 	isChanging atomic.Bool
 
+	// foreseen has the results of Apply.Foresee, as a []dueLoad by its path. It may be nil.
+	foreseen atomic.Pointer[sync.Map]
+
 	// complaining guards the result of complaintWarnings.
 	complaining sync.Mutex
 	complaints  map[string][]drift.Reason
@@ -193,6 +196,7 @@ func (s *Survey) resourcesWith(selects func(*drift.Resource) bool) func() []*dri
 
 // Forget drops the cached answers.
 func (s *Survey) Forget() {
+	s.foreseen.Store(nil)
 	s.links.Clear()
 	s.facts.Clear()
 	s.implying.Lock()

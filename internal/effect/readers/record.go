@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync"
 
 	"gyrum.ai/internal/record/state"
 )
@@ -101,10 +102,30 @@ func (a *Apply) MarkLoadsDue(ctx context.Context, edits []Edit) (doubts []Doubt,
 	return doubts, nil
 }
 
+// Foresee finds the loads that some edits will need, so that MarkLoadsDue need not wait for that.
+// Each result serves once, and only until Survey.Forget.
+func (a *Apply) Foresee(ctx context.Context, edits []Edit) {
+	foreseen := new(sync.Map)
+	a.survey.foreseen.Store(foreseen)
+	for _, e := range edits {
+		foreseen.Store(e.Path, a.survey.loadsNeededFor(ctx, e.Path))
+	}
+}
+
+// loadsOfEdit is loadsNeededFor with the results of Foresee.
+func (s *Survey) loadsOfEdit(ctx context.Context, e Edit) []dueLoad {
+	if foreseen := s.foreseen.Load(); foreseen != nil {
+		if loads, ok := foreseen.LoadAndDelete(e.Path); ok {
+			return loads.([]dueLoad)
+		}
+	}
+	return s.loadsNeededFor(ctx, e.Path)
+}
+
 // marksOf returns the records for one edit. A restart covers the other loads of its unit, except
 // one that the apply performs.
 func (a *Apply) marksOf(ctx context.Context, e Edit, restarts []dueLoad) (marks []dueLoad) {
-	for _, d := range slices.Concat(restarts, a.survey.loadsNeededFor(ctx, e.Path)) {
+	for _, d := range slices.Concat(restarts, a.survey.loadsOfEdit(ctx, e)) {
 		isCovered := d.Setting == "" && slices.ContainsFunc(restarts, func(restart dueLoad) bool { return restart.Unit == d.Unit })
 		if isCovered && !a.survey.isImplied(ctx, d) {
 			continue
