@@ -37,10 +37,9 @@ type pass struct {
 
 // passes goes over the host until this run can do nothing more, and returns the last plan.
 func (r *run) passes(p *plan.Plan) (last *plan.Plan, err error) {
-	before := r.Fingerprint(r.remaining(p, 1))
 	for number := 1; ; number++ {
-		begun := len(r.begun)
-		r.runPass(p, r.remaining(p, number), number)
+		begun, todo := len(r.begun), r.remaining(p, number)
+		r.runPass(p, todo, number)
 		r.restoreReplaced()
 		if finished := r.executor.Finish(r.work); finished != nil {
 			err = errors.Join(err, fmt.Errorf("at the end of pass %d: %w", number, finished))
@@ -54,8 +53,8 @@ func (r *run) passes(p *plan.Plan) (last *plan.Plan, err error) {
 		}
 		last = next
 		remaining := r.remaining(next, number+1)
-		after := r.Fingerprint(remaining)
-		if !r.AutoConfirm && r.Stage == nil || err != nil || r.broken != nil || len(remaining) == 0 || len(r.begun) == begun || after == before {
+		isDone := len(remaining) == 0 || len(r.begun) == begun || r.Fingerprint(remaining) == r.Fingerprint(todo)
+		if !r.AutoConfirm && r.Stage == nil || err != nil || r.broken != nil || isDone {
 			return last, err
 		}
 		if r.stop.Err() != nil {
@@ -65,7 +64,7 @@ func (r *run) passes(p *plan.Plan) (last *plan.Plan, err error) {
 		if number == maxPasses && r.Stage == nil || number == maxStages {
 			return last, err
 		}
-		before, p = after, next
+		p = next
 	}
 }
 

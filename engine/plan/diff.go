@@ -119,6 +119,10 @@ func SameAction(a, b *drift.Decision) bool {
 
 // sameJSON reports whether two documents hold the same value.
 func sameJSON(a, b json.RawMessage) bool {
+	if string(a) == string(b) {
+		return true
+	}
+
 	ca, errA := canonical.Transform(OrNull(a))
 	cb, errB := canonical.Transform(OrNull(b))
 	return errA == nil && errB == nil && string(ca) == string(cb)

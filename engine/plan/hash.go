@@ -96,6 +96,10 @@ func planFields(binds []string, observed json.RawMessage) (json.RawMessage, erro
 
 // Unchanged reports whether a later look found the step's resource as the plan has it, with the same thing to do.
 func (o *Options) Unchanged(s, now *Step) bool {
+	if string(s.Observation.Observed) == string(now.Observation.Observed) {
+		return SameAction(s.Decision, now.Decision)
+	}
+
 	binds := o.Type(s.Resource.Type).Binds
 	a, errA := planFields(binds, s.Observation.Observed)
 	b, errB := planFields(binds, now.Observation.Observed)
