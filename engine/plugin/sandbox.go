@@ -43,8 +43,10 @@ type sandbox struct {
 	// loaded is set after the module was loaded. It may be read while the module loads.
 	loaded atomic.Bool
 
-	// idle holds the started instances that wait for their next call. running counts the calls.
+	// idle holds the started instances that wait for their next call, and unused those that wait
+	// for their first. running counts the calls.
 	idle    chan *instance
+	unused  chan *instance
 	running atomic.Int32
 	spare   chan []byte // see memory
 	// batches is the largest number of batches of one observation.

@@ -112,7 +112,7 @@ func (s *scope) check(capability string, request []byte) error {
 	}
 	for _, m := range f.Object {
 		// Some JSON readers, such as encoding/json, ignore case and could read a name like "Path" as the key.
-		if len(bytes.Trim(m.Name, "abcdefghijklmnopqrstuvwxyz_")) > 0 {
+		if slices.ContainsFunc(m.Name, func(c byte) bool { return (c < 'a' || c > 'z') && c != '_' }) {
 			return fmt.Errorf("its request to %s has a member that no capability knows", capability)
 		}
 	}

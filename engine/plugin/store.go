@@ -126,7 +126,7 @@ func readManifest(modules fs.FS, name string, into *Manifest) error {
 func (s *Store) plugin(m *Manifest, modules fs.FS, own bool) *pair {
 	box := func(phase Phase) *sandbox {
 		b := &sandbox{manifest: m, phase: phase, modules: modules, cache: s.cache, limits: s.limits,
-			idle: make(chan *instance, 8), spare: make(chan []byte, maxSpares)}
+			idle: make(chan *instance, 8), unused: make(chan *instance, maxSpares), spare: make(chan []byte, maxSpares)}
 		if !own {
 			b.child = newChild(s.ctx, b)
 		}

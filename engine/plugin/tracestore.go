@@ -79,6 +79,12 @@ func (s *traceStore) any(box *sandbox) bool {
 	return slices.ContainsFunc(list, func(e os.DirEntry) bool { return strings.HasPrefix(e.Name(), prefix) })
 }
 
+// isEmpty reports whether no type has been observed with this cache.
+func (s *traceStore) isEmpty() bool {
+	list, _ := os.ReadDir(filepath.Join(s.cache.Dir, tracesDir)) // it may be missing
+	return len(list) == 0
+}
+
 // load returns the traces of a request. It returns nil if there are none or if the file is damaged.
 func (s *traceStore) load(box *sandbox, key traceKey) []*trace {
 	path := s.file(box, key)
