@@ -3,10 +3,13 @@ package engine
 import (
 	"context"
 	"errors"
+	"slices"
+	"sync"
 
 	"gyrum.ai/engine/apply"
 	"gyrum.ai/engine/plan"
 	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/manifest/declares"
 )
 
 // addSteps lists, in their order, the steps that accompany the actions of an apply. A step that does not concern this apply does nothing.
@@ -19,11 +22,18 @@ func (e *Engine) addSteps(ctx context.Context, o *apply.Options, runsHealthComma
 	callers := o.Begun
 	work := context.WithoutCancel(ctx)
 
+	var observed sync.Once
+	observeBefore := func(plan *drift.Report) { observed.Do(func() { verdict.ObserveBefore(work, plan) }) }
+	hasCommand := func(r drift.Resource) bool { return declares.HealthCommand(&r) != nil }
+	if e.patch == nil && !slices.ContainsFunc(e.target.Resources, hasCommand) { // a command needs a recorded run
+		o.LookAhead = observeBefore
+	}
+
 	o.Begun = func(run string, plan *drift.Report) error {
 		if err := e.beginPatch(); err != nil {
 			return err
 		}
-		verdict.ObserveBefore(work, plan)
+		observeBefore(plan)
 		if callers != nil { // in gyrum, the guard against lock-outs
 			if err := callers(run, plan); err != nil {
 				return err

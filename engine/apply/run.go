@@ -52,6 +52,12 @@ type run struct {
 
 // executePlan runs the passes of a confirmed plan. The caller holds the lock.
 func (o *Options) executePlan(ctx context.Context, p *plan.Plan, how string, started time.Time) (*Result, error) {
+	var looking sync.WaitGroup // while the next steps wait for the disk
+	defer looking.Wait()
+	if p.Acts() && o.LookAhead != nil {
+		looking.Go(func() { o.LookAhead(p.Report) })
+	}
+
 	j, err := o.openJournal(p, how)
 	if err != nil {
 		return nil, err
@@ -63,10 +69,8 @@ func (o *Options) executePlan(ctx context.Context, p *plan.Plan, how string, sta
 	o.Prior = func() plan.PriorState { return plan.PriorState{State: j.State()} }
 
 	r.executor, err = o.NewExecutor(r.work, r.effect)
-	var looking sync.WaitGroup
-	defer looking.Wait()
 	if err == nil && p.Acts() && r.loads() != nil {
-		looking.Go(r.loads().LookAhead) // while the next steps wait for the disk
+		looking.Go(r.loads().LookAhead)
 	}
 	if err == nil && p.Acts() && o.Begun != nil {
 		err = o.Begun(j.ID(), p.Report)
