@@ -159,12 +159,13 @@ func (e *Engine) planOptions(ctx context.Context, o CheckOptions) plan.Options {
 	}
 	e.Pruner().Shape(&options)
 
-	selected, warnings := host.WithSelection(ctx, options.Selection.Keeper()), e.warningsOf
-	if e.config.Partial {
-		warnings = e.unloaded
-	}
-	options.Warnings = func(s *plan.Step) []drift.Reason {
-		return slices.Concat(warnings(selected, s), e.skippedInputWarnings(s, o.Selection.Skip),
+	selected := host.WithSelection(ctx, options.Selection.Keeper())
+	options.Unloaded = func(s *plan.Step) []drift.Reason { return e.unloaded(selected, s) }
+	options.Warnings = func(s *plan.Step, warnings []drift.Reason) []drift.Reason {
+		if !e.config.Partial {
+			warnings = e.warningsOf(selected, s, warnings)
+		}
+		return slices.Concat(warnings, e.skippedInputWarnings(s, o.Selection.Skip),
 			prune.SkippedClientWarnings(s, o.Selection))
 	}
 	if e.tape != nil {

@@ -26,8 +26,8 @@ func (e *Engine) guardExposure(o *plan.Options) {
 	o.Exposure = h
 
 	otherWarnings := o.Warnings
-	o.Warnings = func(s *plan.Step) []drift.Reason {
-		warnings := otherWarnings(s)
+	o.Warnings = func(s *plan.Step, unloaded []drift.Reason) []drift.Reason {
+		warnings := otherWarnings(s, unloaded)
 		if !s.IsInSync() {
 			return warnings
 		}

@@ -26,8 +26,8 @@ import (
 const reasonDropIn = "undeclared-drop-in"
 
 // warningsOf returns what is wrong with a resource although it may be in sync. It takes the whole catalog to know that, so no plugin can.
-func (e *Engine) warningsOf(ctx context.Context, s *plan.Step) []drift.Reason {
-	all := e.unloaded(ctx, s) // first, because the first warning of a resource becomes its reason
+func (e *Engine) warningsOf(ctx context.Context, s *plan.Step, unloaded []drift.Reason) []drift.Reason {
+	all := unloaded // first, because the first warning of a resource becomes its reason
 	all = append(all, movedData(s)...)
 	all = append(all, e.dockerWarnings(ctx, s)...)
 	if e.tape == nil {

@@ -92,10 +92,13 @@ type Options struct {
 	// PartOf returns the file of which a resource manages a part although it declares no path, such as a user's authorized_keys, and "" if
 	// there is none. It may be nil.
 	PartOf func(*drift.Resource) string
-	// Warnings returns what the report should say about an observed resource besides its plugin's decision. It may be nil.
-	Warnings func(*Step) []drift.Reason
-	// Remark returns a note about what else the action of a step does, or "". It may be nil.
-	Remark func(*Step) string
+	// Warnings returns what the report should say about an observed resource besides its plugin's
+	// decision. It gets the result of Unloaded. It may be nil.
+	Warnings func(s *Step, unloaded []drift.Reason) []drift.Reason
+	// Unloaded returns the warnings about the readers of a step's file. Remark returns a note about
+	// what else its action does, or "". Both must be safe for concurrent use, and may be nil.
+	Unloaded func(*Step) []drift.Reason
+	Remark   func(*Step) string
 	// Doubts is called once for each plan. Its result returns the warnings that take a look at the rest of the host. It may be nil.
 	Doubts func() func(res *drift.Resource, verb drift.Verb) []drift.Reason
 	// IsOverruled reports whether other resources cause what a plugin has found to override a

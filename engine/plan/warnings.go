@@ -1,8 +1,10 @@
 package plan
 
 import (
+	"runtime"
 	"slices"
 	"strings"
+	"sync"
 
 	"gyrum.ai/internal/drift"
 )
@@ -16,11 +18,8 @@ func (o *Options) addWarnings(steps []*Step) {
 	if o.Doubts != nil {
 		doubts = o.Doubts()
 	}
-	for _, s := range steps {
-		if o.Remark != nil {
-			s.remark(o.Remark(s))
-		}
-
+	unloaded := o.askReaders(steps)
+	for i, s := range steps {
 		isOverridden := s.Decision != nil && s.Decision.Reason.Code == drift.Overridden
 		if isOverridden && o.IsOverruled != nil && o.IsOverruled(&s.Resource) {
 			intended := *s.Decision
@@ -30,7 +29,7 @@ func (o *Options) addWarnings(steps []*Step) {
 
 		var warnings []drift.Reason
 		if o.Warnings != nil {
-			warnings = o.Warnings(s)
+			warnings = o.Warnings(s, unloaded[i])
 		}
 		switch {
 		case doubts == nil:
@@ -44,6 +43,31 @@ func (o *Options) addWarnings(steps []*Step) {
 		}
 		s.warnings = append(s.warnings, warnings...)
 	}
+}
+
+// stepsInShare is how many steps are worth another goroutine.
+const stepsInShare = 32
+
+// askReaders adds the remarks to the steps, and returns what Unloaded finds for each. Many steps are
+// shared out to the processors.
+func (o *Options) askReaders(steps []*Step) [][]drift.Reason {
+	unloaded := make([][]drift.Reason, len(steps))
+	size := max(stepsInShare, 1+(len(steps)-1)/runtime.GOMAXPROCS(0))
+	var asking sync.WaitGroup
+	for first := 0; first < len(steps); first += size {
+		asking.Go(func() {
+			for i := first; i < min(first+size, len(steps)); i++ {
+				if o.Remark != nil {
+					steps[i].remark(o.Remark(steps[i]))
+				}
+				if o.Unloaded != nil {
+					unloaded[i] = o.Unloaded(steps[i])
+				}
+			}
+		})
+	}
+	asking.Wait()
+	return unloaded
 }
 
 // classify marks the warnings of an item that are problems.
