@@ -54,15 +54,16 @@ const (
 // namesOf returns the nameOf of everything that some resources manage.
 func (p *Pruner) namesOf(resources []drift.Resource) map[string]share {
 	key := p.nameOf
-	managed := map[string]share{}
+	managed := make(map[string]share, 3*len(resources))
 	for _, r := range resources {
 		if kind, name := r.Owned(); name != "" {
-			managed[key(kind, name)] = isWhole
+			owned := key(kind, name)
+			managed[owned] = isWhole
 			if r.Traits().Shared {
-				managed[key(kind, name)] = isPart
+				managed[owned] = isPart
 			}
 			if declares.WholeContent(&r) {
-				managed[key("", "the content of "+key(kind, name))] = isWhole
+				managed[key("", "the content of "+owned)] = isWhole
 			}
 		}
 		parts := host.PartsOf(&r)

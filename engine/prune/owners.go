@@ -36,7 +36,7 @@ func (p *Pruner) nextOwners(owners map[string]string, taken []drift.Resource) ma
 	for i := range taken {
 		names[baseline.KeyOf(&taken[i])] = isWhole
 	}
-	next := map[string]string{}
+	next := make(map[string]string, max(len(owners), len(names)))
 	maps.Copy(next, owners)
 	for name, share := range names {
 		switch {
