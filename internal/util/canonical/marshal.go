@@ -166,29 +166,38 @@ func appendMap(dst []byte, v reflect.Value) ([]byte, error) {
 		return nil, fmt.Errorf("a %s has no JSON form: its keys are not strings", v.Type())
 	}
 
-	// The values are written behind dst, and the object behind them then takes their place.
-	start, encode := len(dst), encoderOf(v.Type().Elem())
-	key, value := reflect.New(v.Type().Key()).Elem(), reflect.New(v.Type().Elem()).Elem()
-	members := make([]member, 0, v.Len())
-	var err error
+	type entry struct {
+		name  string
+		value reflect.Value
+	}
+	entries := make([]entry, 0, v.Len())
 	for it := v.MapRange(); it.Next(); {
-		key.SetIterKey(it)
-		value.SetIterValue(it)
-		from := len(dst)
-		if dst, err = encode(dst, value); err != nil {
+		entries = append(entries, entry{Text(it.Key().String()), it.Value()})
+	}
+	slices.SortFunc(entries, func(a, b entry) int { return compareUTF16(a.name, b.name) })
+
+	encode := encoderOf(v.Type().Elem())
+	dst = append(dst, '{')
+	for i, e := range entries {
+		if i > 0 {
+			if entries[i-1].name == e.name {
+				return nil, twice(e.name)
+			}
+			dst = append(dst, ',')
+		}
+		var err error
+		if dst, err = encode(append(appendString(dst, e.name), ':'), e.value); err != nil {
 			return nil, err
 		}
-		members = append(members, member{Text(key.String()), dst[from:]})
 	}
-
-	end := len(dst)
-	if dst, err = appendObject(dst, members); err != nil {
-		return nil, err
-	}
-	return append(dst[:start], dst[end:]...), nil
+	return append(dst, '}'), nil
 }
 
 func appendStruct(dst []byte, v reflect.Value, fields []field) ([]byte, error) {
+	if isNearlyFull := cap(dst)-len(dst) < len(dst)/8; isNearlyFull {
+		dst = slices.Grow(dst, len(dst)) // append would enlarge a long text by only a quarter
+	}
+
 	dst = append(dst, '{')
 	last := ""
 	for i := range fields {
