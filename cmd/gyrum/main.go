@@ -16,6 +16,7 @@ import (
 
 	"gyrum.ai/app/ui/exit"
 	"gyrum.ai/engine/host/process"
+	"gyrum.ai/internal/util/largepages"
 )
 
 // The first thread of the program only waits. The kernel gives signals to it, and would keep them from the program if this thread read from a file
@@ -62,12 +63,14 @@ func collectLater(megabytes int) {
 }
 
 // collectLessOften lets the heap grow by a further 24 MB between garbage collections, until end is
-// called. An apply makes much garbage and keeps little, and one of 100 files needs no collection.
-// The collector counts the ballast as live, but it is never written, so it takes no memory.
+// called. An apply makes much garbage and keeps little, and one of 100 files needs no collection
+// after the first. The collector counts the ballast as live, but it is never written, so it takes
+// no memory.
 func collectLessOften() (end func()) {
-	const ballastMB = 24
-	collectLater(ballastMB + 32)
+	const ballastMB, heapMB = 24, 64
+	collectLater(ballastMB + heapMB + 8) // GrowHeap makes the first collection
 	ballast := make([]byte, ballastMB<<20)
+	go largepages.GrowHeap(heapMB << 20)
 	return func() { runtime.KeepAlive(ballast) }
 }
 

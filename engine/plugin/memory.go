@@ -4,6 +4,8 @@ import (
 	"syscall"
 
 	"github.com/tetratelabs/wazero/experimental"
+
+	"gyrum.ai/internal/util/largepages"
 )
 
 // memory reserves address space for the memory of an instance. The kernel provides the pages when they are used. So
@@ -50,7 +52,7 @@ func reserve(size uint64) []byte {
 	if err != nil {
 		return nil
 	}
-	preferLargePages(space)
+	largepages.Prefer(space) // an instance writes to most of its first megabytes
 	return space
 }
 

@@ -1,5 +1,6 @@
 //go:build !linux
 
-package plugin
+package largepages
 
-func preferLargePages([]byte) {}
+// Prefer does nothing on this system.
+func Prefer([]byte) {}
