@@ -1,6 +1,7 @@
 package readers
 
 import (
+	"context"
 	"path"
 	"slices"
 	"strings"
@@ -33,27 +34,40 @@ func (s *Survey) resolve(p string) resolvedPath {
 
 // leadsThrough reports whether p is or becomes a symlink on the way to a file of the patterns, as /srv/current is for
 // /srv/current/tls/cert.pem. A new target then changes that file.
-func (s *Survey) leadsThrough(patterns []string, p resolvedPath) bool {
+func (s *Survey) leadsThrough(ctx context.Context, patterns []string, p resolvedPath) bool {
 	if !p.isLink && !p.becomesLink {
 		return false
 	}
 	return slices.ContainsFunc(patterns, func(pattern string) bool {
-		return subpath.Below(pattern, p.declared) || p.isLink && slices.Contains(s.linksTo(pattern), p.real)
+		return subpath.Below(pattern, p.declared) || p.isLink && slices.Contains(s.linksTo(ctx, pattern), p.real)
 	})
 }
 
+type linksKey struct{}
+
+// whileUnchanged returns a context for questions between which the apply has no effect. They share
+// the results of linksTo.
+func whileUnchanged(ctx context.Context) context.Context {
+	return context.WithValue(ctx, linksKey{}, new(sync.Map))
+}
+
 // linksTo returns the symlinks on the way to the files of a pattern.
-func (s *Survey) linksTo(pattern string) []string {
+func (s *Survey) linksTo(ctx context.Context, pattern string) []string {
 	find := sync.OnceValue(func() (links []string) {
 		for _, file := range (diskFiles{s.host}).Glob(pattern) {
 			links = append(links, s.linksOn(file)...)
 		}
 		return links
 	})
+
+	known := &s.links
 	if s.isChanging.Load() {
+		known, _ = ctx.Value(linksKey{}).(*sync.Map)
+	}
+	if known == nil {
 		return find()
 	}
-	cached, _ := s.links.LoadOrStore(pattern, find)
+	cached, _ := known.LoadOrStore(pattern, find)
 	return cached.(func() []string)()
 }
 

@@ -69,6 +69,7 @@ type Doubt struct {
 // that then fails leaves the file as the service has it, so its record is not due. Only one call of MarkLoadsDue or ForgetLoaded may run
 // at a time.
 func (a *Apply) MarkLoadsDue(ctx context.Context, edits []Edit) (doubts []Doubt, err error) {
+	ctx = whileUnchanged(ctx)
 	var marks []dueLoad
 	for i, e := range edits {
 		a.edited[e.Path] = e.Resource
@@ -105,6 +106,7 @@ func (a *Apply) MarkLoadsDue(ctx context.Context, edits []Edit) (doubts []Doubt,
 // Foresee finds the loads that some edits will need, so that MarkLoadsDue need not wait for that.
 // Each result serves once, and only until Survey.Forget.
 func (a *Apply) Foresee(ctx context.Context, edits []Edit) {
+	ctx = whileUnchanged(ctx)
 	foreseen := new(sync.Map)
 	a.survey.foreseen.Store(foreseen)
 	for _, e := range edits {

@@ -64,6 +64,7 @@ func (t Touched) isFinal() bool { return t.IsTree || t.InTree }
 
 // TestsOf returns the tests of the services that read some paths.
 func (s *Survey) TestsOf(ctx context.Context, touched []Touched) []*Test {
+	ctx = whileUnchanged(ctx)
 	tested, exempt := map[string]bool{}, map[string]bool{}
 	for _, t := range touched {
 		tested[t.Resource] = true
@@ -103,7 +104,7 @@ func (s *Survey) affects(ctx context.Context, t Touched, p resolvedPath, service
 	if service.reads(t.Path, t.IsTree) || p.real != t.Path && service.reads(p.real, t.IsTree) {
 		return true
 	}
-	if !t.InTree && (s.leadsThrough(service.config.Loaded, p) || s.leadsThrough(service.config.Named, p)) {
+	if !t.InTree && (s.leadsThrough(ctx, service.config.Loaded, p) || s.leadsThrough(ctx, service.config.Named, p)) {
 		return true
 	}
 	res := s.host.Owner(t.Path)
