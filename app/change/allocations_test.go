@@ -19,7 +19,7 @@ type cost struct{ apply, check int }
 // figure. Before you raise one, compare the times with those of the last release, as docs/dev/performance.md describes.
 func TestAllocationsForEachFile(t *testing.T) {
 	const files = 500
-	limit := cost{apply: 650, check: 185}
+	limit := cost{apply: 605, check: 185}
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(2)) // it determines the size of a plugin's batches
 	cache := t.TempDir()
 	costOfFiles(t, cache, 1) // it compiles the modules
