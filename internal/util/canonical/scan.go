@@ -179,7 +179,7 @@ func scanMember(in []byte, at, depth int, last []byte) (name []byte, value, end 
 	return name, at + 2, end, ok
 }
 
-// skipPlain returns the position of the next byte that is a quote, a backslash or no printable ASCII.
+// skipPlain returns the position of the next quote, backslash, control byte or byte beyond ASCII.
 func skipPlain(in []byte, at int) int {
 	const ones, highBits = 0x0101010101010101, 0x8080808080808080
 	for ; at+8 <= len(in); at += 8 {
