@@ -117,6 +117,8 @@ var localCommands = []command{
 	{run: "gyrum test", host: "gyrum test --add /var/tmp/h0.tape h0"},
 	{run: "gyrum check --diff", note: "all files changed", host: "change_files", exit: 2},
 	{run: "gyrum apply --auto-confirm", note: "one file", host: "add_file", verify: "has second 1"},
+	{run: "gyrum apply --auto-confirm", note: "all files changed, beside roles with secrets",
+		host: "change_files", verify: "has second $FILES"},
 	{run: "gyrum apply --auto-confirm", note: "all files new", host: "start_with_files_only", verify: "has first $FILES"},
 	{run: "gyrum apply --auto-confirm", note: "all files pruned", against: "apply: all files new",
 		host: "start_with_files_only; apply; delete_files", verify: "has first 0"},

@@ -58,7 +58,7 @@ leave_hub() { systemctl stop gyrum-agent; rm -rf /var/lib/gyrum/fleet; }
 
 // writeSecrets makes the keys, and encrypts each role's secret for the operator and the role's hosts.
 const writeSecrets = `
-git config --global user.name op; git config --global user.email op@example.org; git init -q -b main
+git init -q -b main; git config user.name op; git config user.email op@example.org
 mkdir -p ~/.ssh; ssh-keygen -q -t ed25519 -N '' -f ~/.ssh/id_ed25519; cp ~/.ssh/id_ed25519.pub operator.pub
 printf 'StrictHostKeyChecking accept-new\nLogLevel ERROR\nKexAlgorithms curve25519-sha256\n' >~/.ssh/config
 gyrum secret generate first
@@ -92,8 +92,7 @@ var stages = []stage{
 	{
 		commands: localCommands,
 		isOnHost: true,
-		setUp: []step{{host: `git config --global user.name op; git config --global user.email op@example.org
-			sh -e /var/tmp/furnish; apply
+		setUp: []step{{host: `sh -e /var/tmp/furnish; start_with_files_only; apply; restore_catalog; apply
 			for run in $(seq $((2 * SIZE))); do rm /etc/$ROLE/site-main.conf; apply --only $ROLE; done
 			gyrum check --record /var/tmp/h0.tape; save`}},
 		restore: []step{{host: "restore_catalog; restore"}},
