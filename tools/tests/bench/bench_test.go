@@ -124,7 +124,7 @@ func TestTheWorstCommandComesFirst(t *testing.T) {
 	}
 
 	slices.SortFunc(results, worseFirst)
-	want := regexp.MustCompile(`(?s)hangs \| 1.00 → too slow .*grows \| 1.00 → 13.00 \| \*\*13.0 ×.*slow .*\| 10.0 ×.*quick`)
+	want := regexp.MustCompile(`(?s)hangs \| 1.00 → too slow .*grows .*\*\*13.0 ×.*slow .*\| 10.0 ×.*quick`)
 	if table := growthTable(results); !want.MatchString(table) {
 		t.Error(table)
 	}

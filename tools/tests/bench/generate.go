@@ -102,10 +102,10 @@ var roleResources = []string{
 	"  - {type: directory, path: /etc/NAME/KEY.d, mode: \"0750\"}\n",
 	"  - {type: symlink, path: /etc/NAME/KEY.link, target: main.conf}\n",
 	"  - {type: env, path: /etc/default/NAME-KEY, vars: {PORT: \"${value:port}\", LEVEL: info}}\n",
-	"  - {type: line, path: /etc/shared.conf, key: NAME-KEY, line: \"NAME-KEY ${value:port}\", match: \"^NAME-KEY \"}\n",
+	"  - {type: line, path: /etc/shared.conf, key: NAME-KEY, line: 'NAME-KEY ${value:port}', match: '^NAME-KEY '}\n",
 	"  - {type: setting, path: /etc/shared.ini, format: ini, section: NAME, key: KEY, value: \"${value:workers}\"}\n",
 	"  - {type: group, name: NAME-KEY, system: true}\n",
-	"  - {type: command, id: \"command:NAME-KEY\", run: [/bin/touch, /etc/NAME/KEY.done], creates: /etc/NAME/KEY.done}\n",
+	"  - {type: command, id: \"command:NAME-KEY\", run: [/bin/touch, /etc/NAME/KEY], creates: /etc/NAME/KEY}\n",
 }
 
 // roleService ends some roles.
@@ -150,7 +150,8 @@ func (g generator) hostRecord(index int) string {
 		if own := g.dice('v', index*rolesOfAHost+i); i%2 == 0 {
 			values += fmt.Sprintf("  %s:\n    port: %d\n    sites:\n", g.name(role), 2000+own.IntN(9000))
 			for site := range 1 + own.IntN(4) {
-				values += fmt.Sprintf("      %s%d: {root: /srv/www, public: %t}\n", own.oneOf(words...), site, own.IntN(5) > 0)
+				values += fmt.Sprintf("      %s%d: {root: /srv/www, public: %t}\n",
+					own.oneOf(words...), site, own.IntN(5) > 0)
 			}
 		}
 	}
@@ -190,6 +191,14 @@ func (g generator) addFilesRole(t tree) {
 		"  - {type: directory, path: /etc/many}\n" + text.String() + files.String()
 }
 
+const workerUnit = `[Service]
+EnvironmentFile=/etc/default/NAME
+WorkingDirectory=/srv/NAME
+ExecStart=/bin/sleep infinity
+[Install]
+WantedBy=multi-user.target
+`
+
 // host returns what h0 has without gyrum. The script /var/tmp/furnish completes it.
 func (g generator) host() tree {
 	t := tree{"etc/shared.conf": "# shared\n", "etc/shared.ini": "[main]\nlevel = info\n"}
@@ -226,13 +235,13 @@ func (g generator) host() tree {
 
 	for i := range teamServices * g.size {
 		d, name := g.dice('s', i), g.name(i)+"-worker"
-		t["etc/systemd/system/"+name+".service"] = strings.ReplaceAll("[Service]\nEnvironmentFile=/etc/default/NAME\n"+
-			"WorkingDirectory=/srv/NAME\nExecStart=/bin/sleep infinity\n[Install]\nWantedBy=multi-user.target\n", "NAME", name)
+		t["etc/systemd/system/"+name+".service"] = strings.ReplaceAll(workerUnit, "NAME", name)
 		t["etc/default/"+name] = fmt.Sprintf("PORT=%d\n", 9000+i)
 		for file := range 2 + d.IntN(12) {
 			t[fmt.Sprintf("etc/%s/%s%d.conf", name, d.oneOf(words...), file)] = d.settings("")
 		}
-		fmt.Fprintf(&script, "mkdir /srv/%[1]s; seq -f /srv/%[1]s/%%g.dat %d | xargs truncate -s 200K\n", name, 5+d.IntN(25))
+		fmt.Fprintf(&script, "mkdir /srv/%[1]s; seq -f /srv/%[1]s/%%g.dat %d | xargs truncate -s 200K\n",
+			name, 5+d.IntN(25))
 	}
 
 	t["srv/generated/Packages"] = index.String()

@@ -71,7 +71,9 @@ func (s *site) counters() (figure, error) {
 	microseconds := read(s.desk.Root()+cpu, "usage_usec") + read(s.host.Root()+cpu, "usage_usec")
 	toHost := read(s.desk.Root()+interfaces+"eth0/statistics/tx_bytes", "")
 	withHub := read(s.desk.Root()+interfaces+"lo/statistics/tx_bytes", "")
-	return figure{Computing: time.Duration(microseconds) * time.Microsecond, Sent: toHost + withHub}, errors.Join(errs...)
+
+	used := figure{Computing: time.Duration(microseconds) * time.Microsecond, Sent: toHost + withHub}
+	return used, errors.Join(errs...)
 }
 
 // awaitQuiet waits for up to half a minute until the services have finished their earlier work, such as a check.

@@ -104,8 +104,9 @@ func releaseTable(results []result) string {
 	var rows string
 	for _, r := range results {
 		if len(r.release) > 0 && !errors.Is(r.release[0].err, errMissing) {
-			rows += markdownRow(r.String(), values(r.release, "%.2f", cpuSeconds), quotients(r.own, r.release, cpuSeconds),
-				quotients(r.own, r.release, mebibytes), quotients(r.own, r.release, kilobytes))
+			rows += markdownRow(r.String(), values(r.release, "%.2f", cpuSeconds),
+				quotients(r.own, r.release, cpuSeconds), quotients(r.own, r.release, mebibytes),
+				quotients(r.own, r.release, kilobytes))
 		}
 	}
 	if rows == "" {

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
+	"regexp"
 	"time"
 
 	"gyrum.ai/tools/tests/realhost"
@@ -47,7 +47,9 @@ func bootSite(s *session, g generator, programs string) *site {
 		for _, dir := range plain {
 			binds = append(binds, realhost.Bind{Outside: plainFolder(s), Inside: dir, Writable: true})
 		}
-		return realhost.Boot(s, realhost.Options{Durable: true, Recipe: &recipe, Hostname: name, Network: network, Binds: binds})
+		return realhost.Boot(s, realhost.Options{
+			Durable: true, Recipe: &recipe, Hostname: name, Network: network, Binds: binds,
+		})
 	}
 	made := &site{generator: g, desk: boot("desk"), host: boot("h0", "/etc/many", "/var/lib/gyrum")}
 
@@ -77,7 +79,8 @@ func (t tree) write(dir string) error {
 
 // script returns shell commands with the functions and variables that the rows use.
 func (s *site) script(commands string) string {
-	return fmt.Sprintf("cd /c; SIZE=%d FILES=%d ROLE=%s\n%s\n%s", s.size, teamFiles*s.size, s.name(0), functions, commands)
+	variables := fmt.Sprintf("SIZE=%d FILES=%d ROLE=%s", s.size, teamFiles*s.size, s.name(0))
+	return "cd /c; " + variables + functions + commands
 }
 
 // do runs steps, which are not measured.
@@ -123,6 +126,7 @@ func (s *site) enter(stage int) error {
 var (
 	errTooSlow = errors.New("over the limit")
 	errMissing = errors.New("no such command")
+	lacksIt    = regexp.MustCompile("has no (command|flag) ")
 )
 
 // run measures a command once. The site must have entered its stage.
@@ -148,7 +152,7 @@ func (s *site) run(st stage, c command, limit time.Duration) (figure, error) {
 	switch {
 	case err != nil && isTooSlow:
 		return figure{}, errTooSlow
-	case err != nil && s.isRelease && strings.Contains(err.Error(), "unknown "): // a command or a flag
+	case err != nil && s.isRelease && lacksIt.MatchString(err.Error()):
 		return figure{}, errMissing
 	case err != nil || meterErr != nil:
 		return figure{}, errors.Join(err, meterErr)

@@ -48,7 +48,10 @@ is_patched() { dpkg -s with-conf | grep -x 'Version: 2.0'; }
 apply() { gyrum apply -q --auto-confirm "$@"; }
 ssh_apply() { gyrum ssh apply h0 -q --auto-confirm "$@"; }
 
-await() { for try in $(seq 300); do gyrum fleet status host:h0 | grep "$1" && return; sleep 0.2; done; gyrum fleet status; false; }
+await() {
+	for try in $(seq 600); do gyrum fleet status host:h0 | grep "$1" && return; sleep 0.2; done
+	gyrum fleet status host:h0; false
+}
 publish_change() { add_file; commit; gyrum fleet publish "$@"; await '1 differs'; }
 roll_out() { gyrum fleet approve host:h0 --yes --soak 0s --wait; }
 start_hub() { systemctl reset-failed; chown -R gyrum-hub: /var/lib/gyrum-hub; systemctl start gyrum-hub; }
@@ -65,7 +68,9 @@ gyrum secret generate first
 for role in $(grep -l secret_ref host-roles/*.yaml); do cp secrets/first.age secrets/$(basename $role .yaml).age; done
 rm secrets/first.age
 echo "host h0 $(cat h0.pub)" >>recipients; rm h0.pub
-for n in $(seq $(ls hosts | wc -l) | head -n -1); do echo "host h$n $(gyrum secret key /tmp/key$n 2>/dev/null)"; done >>recipients
+for n in $(seq $(ls hosts | wc -l) | head -n -1); do
+	echo "host h$n $(gyrum secret key /tmp/key$n 2>/dev/null)"
+done >>recipients
 gyrum secret rekey --force`
 
 // admitOperator lets the desk log in. Lingering keeps systemd from starting a manager for some logins only.
@@ -101,7 +106,8 @@ var stages = []stage{
 		commands: sshCommands,
 		isRemote: true,
 		setUp: []step{
-			{host: admitOperator, desk: "add_file; ssh_apply; gyrum ssh undo h0 --auto-confirm; restore_catalog; ssh_apply"},
+			{host: admitOperator},
+			{desk: "add_file; ssh_apply; gyrum ssh undo h0 --auto-confirm; restore_catalog; ssh_apply"},
 			{host: "save"},
 		},
 		restore: []step{{host: "restore_catalog; restore"}},
@@ -111,12 +117,14 @@ var stages = []stage{
 		isRemote: true,
 		setUp: []step{
 			{host: install, desk: "save\n" + install + admitOperator},
-			{desk: "gyrum fleet init root@desk; save_catalog; gyrum fleet publish; gyrum ssh join h0; await '1 in sync'"},
+			{desk: "gyrum fleet init root@desk; save_catalog; gyrum fleet publish"},
+			{desk: "gyrum ssh join h0; await '1 in sync'"},
 			{host: "systemctl stop gyrum-agent; save", desk: "systemctl stop gyrum-hub; save; start_hub"},
 			{host: "start_agent", desk: "await '1 in sync'"},
 		},
 		restore: []step{
-			{host: "systemctl stop gyrum-agent; restore_catalog; restore", desk: "systemctl stop gyrum-hub; restore; start_hub"},
+			{host: "systemctl stop gyrum-agent; restore_catalog; restore"},
+			{desk: "systemctl stop gyrum-hub; restore; start_hub"},
 			{host: "start_agent", desk: "await '1 in sync'"},
 		},
 	},

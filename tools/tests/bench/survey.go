@@ -70,7 +70,8 @@ func selectCommands(pattern *regexp.Regexp) (selected []result) {
 func (s *session) bootSites(o survey, needsCUE bool) (sites []*site) {
 	cue := filepath.Join(s.TempDir(), "cue")
 	if needsCUE {
-		if text, err := exec.Command("go", "build", "-C", "tools", "-o", cue, "cuelang.org/go/cmd/cue").CombinedOutput(); err != nil {
+		build := exec.Command("go", "build", "-C", "tools", "-o", cue, "cuelang.org/go/cmd/cue")
+		if text, err := build.CombinedOutput(); err != nil {
 			s.Fatalf("build cue: %v\n%s", err, text)
 		}
 	}
