@@ -147,6 +147,8 @@ type Machine struct {
 	byDigest map[string][]packagedFile
 	// sharedByName caches the packages' files in /usr/share for samples.
 	sharedByName map[string][]string
+	// words caches ownWords.
+	words map[string]bool
 	// leftovers has the removed packages by the paths that they have left in /etc.
 	leftovers map[string]*pkg
 	// leftAccounts are the system accounts that removed packages seem to have made.

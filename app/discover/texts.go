@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
+	"iter"
 	"maps"
 	"path/filepath"
 	"slices"
@@ -126,22 +127,35 @@ func (p *proposal) names() map[string]bool {
 
 // vocabulary returns the words in the host's names, and in the names of the packages' files and of the containers and their images.
 func (m *Machine) vocabulary(names map[string]bool) passwords.Vocabulary {
-	words := sync.OnceValue(func() map[string]bool {
-		all := map[string]bool{}
-		for _, c := range m.facts.Docker.Containers {
-			image, _, _ := strings.Cut(c.Image, "@")
-			for _, word := range passwords.Words(c.Name + " " + image) {
-				all[word] = true
-			}
+	inNames := sync.OnceValue(func() map[string]bool { return wordsOfPaths(maps.Keys(names)) })
+	return func(word string) bool { return m.ownWords()[word] || inNames()[word] }
+}
+
+// ownWords returns the part of the vocabulary that is the same for all names.
+func (m *Machine) ownWords() map[string]bool {
+	if m.words != nil {
+		return m.words
+	}
+
+	m.words = wordsOfPaths(maps.Keys(m.owners))
+	for _, c := range m.facts.Docker.Containers {
+		image, _, _ := strings.Cut(c.Image, "@")
+		for _, word := range passwords.Words(c.Name + " " + image) {
+			m.words[word] = true
 		}
-		for _, name := range slices.AppendSeq(slices.Collect(maps.Keys(names)), maps.Keys(m.owners)) {
-			for _, word := range passwords.Words(filepath.Base(name)) {
-				all[word] = true
-			}
+	}
+	return m.words
+}
+
+// wordsOfPaths returns the words in the last elements of some paths.
+func wordsOfPaths(paths iter.Seq[string]) map[string]bool {
+	all := map[string]bool{}
+	for path := range paths {
+		for _, word := range passwords.Words(filepath.Base(path)) {
+			all[word] = true
 		}
-		return all
-	})
-	return func(word string) bool { return words()[word] }
+	}
+	return all
 }
 
 // readTexts finds the passwords in the files of all roles. The files of packages come first, so that a server names its password.
