@@ -44,9 +44,8 @@ func (r *rendering) close() { r.catalog.Close() }
 func hostsByRole(c *engine.Catalog) map[string][]string {
 	hosts := map[string][]string{}
 	for _, name := range c.HostNames() {
-		uses, _ := c.Effective(name) // the proof refuses a catalog with a record that has errors
-		for _, use := range uses {
-			hosts[use.Name] = append(hosts[use.Name], name)
+		for _, role := range c.RolesOf(name) { // the proof refuses a catalog with a record that has errors
+			hosts[role] = append(hosts[role], name)
 		}
 	}
 	return hosts
@@ -75,7 +74,7 @@ func (r *rendering) proveSame(after *rendering, adopted map[string]*catalog.Host
 	for _, host := range slices.Sorted(maps.Keys(r.plans)) {
 		was, is := r.plans[host], after.plans[host]
 		if was == nil {
-			if uses, _ := r.catalog.Effective(host); uses == nil {
+			if r.catalog.RolesOf(host) == nil {
 				return fmt.Errorf("the record of %s has errors, so its roles are unknown", host)
 			}
 			continue // it does not have the role

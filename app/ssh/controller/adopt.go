@@ -276,9 +276,8 @@ func (c *Controller) storeAdopted(r remote.Request, reply *remote.Reply, receive
 func (a *Adoption) takenRoles(c *Controller, h *host, sent map[string][]byte) []string {
 	shared := map[string]bool{catalog.BaseRole: true}
 	for _, other := range c.catalog.HostNames() {
-		roles, _ := c.catalog.Effective(other)
-		for _, r := range roles {
-			shared[r.Name] = shared[r.Name] || other != h.Name
+		for _, role := range c.catalog.RolesOf(other) {
+			shared[role] = shared[role] || other != h.Name
 		}
 	}
 	return slices.DeleteFunc(append(c.catalog.RoleNames(), catalog.BaseRole), func(role string) bool {

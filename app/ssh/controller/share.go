@@ -10,7 +10,6 @@ import (
 	"gyrum.ai/app/adopt"
 	"gyrum.ai/app/adopt/sharing"
 	"gyrum.ai/app/ssh/remote"
-	"gyrum.ai/engine/catalog"
 	"gyrum.ai/internal/util/tool"
 	"gyrum.ai/internal/util/words"
 )
@@ -111,8 +110,7 @@ func (a *Adoption) revision(c *Controller, h *host) (revision remote.Revision, e
 // unnamedHostOf returns a host of a role that the command does not name, or "".
 func (a *Adoption) unnamedHostOf(c *Controller, role string) string {
 	for _, name := range c.catalog.HostNames() {
-		uses, _ := c.catalog.Effective(name) // the proof refuses a record with errors
-		hasRole := slices.ContainsFunc(uses, func(use catalog.RoleUse) bool { return use.Name == role })
+		hasRole := slices.Contains(c.catalog.RolesOf(name), role) // the proof refuses a record with errors
 		isNamed := slices.ContainsFunc(a.Destinations, func(destination string) bool {
 			return c.recordOf(destination) == name
 		})
