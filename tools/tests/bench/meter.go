@@ -26,7 +26,6 @@ const samplingPeriod = 40 * time.Millisecond
 func startMeter(s *site, isRemote bool) *meter {
 	m := &meter{site: s, done: make(chan struct{}), peak: make(chan int64)}
 	if isRemote {
-		s.awaitQuiet()
 		for _, process := range s.processes() {
 			_ = os.WriteFile(process+"/clear_refs", []byte("5"), 0) // resets the peak, unless the process has ended
 		}

@@ -143,6 +143,9 @@ func (s *site) run(st stage, c command, limit time.Duration) (figure, error) {
 	line := []string{"timeout", "--kill-after=2", fmt.Sprint(limit.Seconds()), "sh", "-ec", s.script(c.run)}
 	j := jobs{Rounds: 1, Jobs: []job{{Name: "the command", Command: line, Exit: c.exit}}}
 
+	if st.isOnHost || st.isRemote {
+		s.awaitQuiet()
+	}
 	m := startMeter(s, st.isRemote)
 	begun := time.Now()
 	figures, err := measureIn(machine, j)

@@ -78,7 +78,7 @@ const admitOperator = `mkdir -p ~/.ssh; cp operator.pub ~/.ssh/authorized_keys; 
 systemd-run -q --wait loginctl enable-linger root`
 
 // install does what the Debian packages do, from their sources in /mnt.
-const install = `mkdir -p /usr/lib/gyrum
+const install = `mkdir -p /usr/lib/gyrum $STATE
 cp /opt/gyrum/gyrum /opt/gyrum/gyrum-hub /usr/bin
 cp /opt/gyrum/gyrum-link /opt/gyrum/gyrum-eval /mnt/report /usr/lib/gyrum
 cp /mnt/units/* /mnt/hub/gyrum-hub.service /usr/lib/systemd/system; cp /mnt/etc/default/gyrum /etc/default
@@ -98,7 +98,7 @@ var stages = []stage{
 		commands: localCommands,
 		isOnHost: true,
 		setUp: []step{{host: `sh -e /var/tmp/furnish; start_with_files_only; apply; restore_catalog; apply
-			for run in $(seq $((2 * SIZE))); do rm /etc/$ROLE/site-main.conf; apply --only $ROLE; done
+			for run in $(seq $((2 * SIZE))); do chmod 700 /etc/many; apply --only directory:/etc/many; done
 			gyrum check --record /var/tmp/h0.tape; save`}},
 		restore: []step{{host: "restore_catalog; restore"}},
 	},
@@ -116,7 +116,7 @@ var stages = []stage{
 		commands: hubCommands,
 		isRemote: true,
 		setUp: []step{
-			{host: install, desk: "save\n" + install + admitOperator},
+			{host: install, desk: install + admitOperator},
 			{desk: "gyrum fleet init root@desk; save_catalog; gyrum fleet publish"},
 			{desk: "gyrum ssh join h0; await '1 in sync'"},
 			{host: "systemctl stop gyrum-agent; save", desk: "systemctl stop gyrum-hub; save; start_hub"},
