@@ -33,6 +33,8 @@ func (e *Engine) recordDiffs(ctx context.Context, run string, plan *drift.Report
 	if !e.hasBaseline() || e.config.Machine != nil || e.config.Partial { // the catalog of an undo lacks the secrets to hide
 		return nil
 	}
+
+	e.reader.CloseFolders()       // a secret may have changed while the plan was shown
 	defer e.reader.CloseFolders() // an open directory would keep a file system from being unmounted
 	return e.keepDiffs(e.machine.Writing().FS, run, e.diffsOf(ctx, plan.Items))
 }

@@ -94,7 +94,7 @@ func (c Comparison) withoutSecrets(ctx context.Context, r *Reader) (Comparison, 
 	if err != nil {
 		return Comparison{Private: c.Private, HasSecrets: c.HasSecrets}, err
 	}
-	known := r.knowSecrets(ctx)
+	known := r.toHide.get(ctx, r.knowSecrets)
 	c.Have, c.Want = []byte(known.Hide(string(c.Have))), []byte(known.Hide(string(c.Want)))
 	return c, nil
 }

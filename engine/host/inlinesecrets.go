@@ -34,11 +34,16 @@ func (r *Reader) secretValues(ctx context.Context, res *drift.Resource) (map[str
 		if values[name] = value.Variable(); values[name] == "" {
 			return values, fault.New(fault.SecretUnresolved, "the secret %s is empty", res.Secrets[field])
 		}
-		for _, escaped := range placeholder.Forms(values[name]) {
-			r.known.Add(secret.NewValue([]byte(escaped)))
-		}
+		addEscaped(r.known, value)
 	}
 	return values, nil
+}
+
+// addEscaped adds every form in which a placeholder can write a value.
+func addEscaped(known *secret.Known, value secret.Value) {
+	for _, escaped := range placeholder.Forms(value.Variable()) {
+		known.Add(secret.NewValue([]byte(escaped)))
+	}
 }
 
 // expand returns a text of a resource with its secrets. fallback is as in placeholder.Expand.

@@ -6,7 +6,6 @@ import (
 
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/history/edits"
-	"gyrum.ai/internal/manifest/placeholder"
 	"gyrum.ai/internal/record/manualedit"
 	"gyrum.ai/internal/system/secret"
 )
@@ -24,8 +23,16 @@ func (r editsHost) SecretValues(ctx context.Context, res *drift.Resource) (map[s
 	return r.secretValues(ctx, res)
 }
 
+func (r editsHost) Hide(ctx context.Context, text string) string {
+	return r.toHide.get(ctx, r.knowSecrets).Hide(text)
+}
+
 func (r editsHost) HasPassword(ctx context.Context, text string) bool {
-	var passwords secret.Known
+	return r.passwords.get(ctx, r.findPasswords).Hide(text) != text
+}
+
+func (r editsHost) findPasswords(ctx context.Context) *secret.Known {
+	passwords := &secret.Known{}
 	for _, res := range r.withSecrets {
 		for field, ref := range res.Secrets {
 			value, _ := r.cfg.Secrets.Resolve(ctx, ref) // the resource's item reports errors
@@ -34,12 +41,10 @@ func (r editsHost) HasPassword(ctx context.Context, text string) bool {
 			}
 
 			passwords.Add(value)
-			for _, escaped := range placeholder.Forms(value.Variable()) {
-				passwords.Add(secret.NewValue([]byte(escaped)))
-			}
+			addEscaped(passwords, value)
 		}
 	}
-	return passwords.Hide(text) != text
+	return passwords
 }
 
 // isText reports whether the content of an encrypted file is neither a single password nor a key.

@@ -8,6 +8,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"sync"
 
 	"gyrum.ai/internal/drift"
 	"gyrum.ai/internal/format/envfile"
@@ -105,20 +106,55 @@ func (w watched) Resolve(ctx context.Context, ref drift.SecretRef) (secret.Value
 // knowSecrets resolves every secret of the host, also of resources that the run leaves out, so that they can be hidden
 // in what a program prints. A secret that does not resolve is not known to anybody here.
 func (r *Reader) knowSecrets(ctx context.Context) *secret.Known {
-	seen := map[drift.SecretRef]bool{}
+	type use struct {
+		ref      drift.SecretRef
+		isInline bool
+	}
+
+	seen := map[use]bool{}
 	for _, res := range r.withSecrets {
-		for _, ref := range res.Secrets {
-			if !seen[ref] {
-				seen[ref] = true
-				_, _ = r.cfg.Secrets.Resolve(ctx, ref)
+		for field, ref := range res.Secrets {
+			u := use{ref, strings.HasPrefix(field, "secrets.") && expands(res)}
+			if seen[u] {
+				continue
+			}
+			seen[u] = true
+			if value, err := r.cfg.Secrets.Resolve(ctx, ref); err == nil && u.isInline {
+				addEscaped(r.known, value)
 			}
 		}
-		if expands(res) {
-			_, _ = r.secretValues(ctx, res)
-		}
 	}
+
 	r.formerOnce.Do(func() { r.knowFormerSecrets(ctx) })
 	return r.known
+}
+
+// secretSet caches the secrets of the host for a pass over many files, until the next check or
+// effect.
+type secretSet struct {
+	mutex sync.Mutex
+	known *secret.Known
+}
+
+// get returns the cached result of find. A cancelled search is not cached, since it may lack some.
+func (s *secretSet) get(ctx context.Context, find func(context.Context) *secret.Known) *secret.Known {
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	if s.known != nil {
+		return s.known
+	}
+
+	known := find(ctx)
+	if ctx.Err() == nil {
+		s.known = known
+	}
+	return known
+}
+
+func (s *secretSet) forget() {
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	s.known = nil
 }
 
 // concealed returns an error whose text has none of the known secrets.

@@ -1,13 +1,18 @@
 package host_test
 
 import (
+	"context"
 	"errors"
+	"net/url"
 	"strings"
 	"testing"
 
 	"gyrum.ai/engine/host"
+	"gyrum.ai/engine/host/account"
 	"gyrum.ai/internal/drift"
+	"gyrum.ai/internal/system/files"
 	"gyrum.ai/internal/system/fsys"
+	"gyrum.ai/internal/system/secret"
 	"gyrum.ai/internal/util/canonical"
 )
 
@@ -182,3 +187,46 @@ func TestErrorsHaveNoSecret(t *testing.T) {
 type fsysError struct{}
 
 func (*fsysError) Error() string { return "the " + fsys.KindFile + " is locked by " + marker }
+
+// countedVault counts the secrets that are resolved.
+type countedVault struct {
+	vault
+	resolved *int
+}
+
+func (v countedVault) Resolve(ctx context.Context, ref drift.SecretRef) (secret.Value, error) {
+	*v.resolved++
+	return v.vault.Resolve(ctx, ref)
+}
+
+func TestComparisonsResolveSecretsOnceForEachCheck(t *testing.T) {
+	s := newStage(t)
+	plain := declare(`{"type":"file","id":"file:/f","path":"/f","mode":"0644"}`)
+	plain.Content = &drift.Content{Open: func() ([]byte, error) { return nil, nil }}
+	line := declare(`{"type":"line","id":"line:l","path":"/l","line":"a ${secret:t}"}`)
+	line.Secrets["secrets.t"] = drift.SecretRef{Provider: "file", Name: "/t"}
+
+	resolved := 0
+	config := host.ReadConfig{
+		FS: s.fs, StateDir: "/var/lib/gyrum", Accounts: account.New(files.Tree{FS: s.fs}, nil),
+		Packages: packageLog{}, Units: s.units, Secrets: countedVault{s.secrets, &resolved},
+	}
+	r := host.NewReader(config, []drift.Resource{plain, line})
+
+	for _, value := range []string{"first value", "other value"} {
+		s.secrets["file:/t"] = value
+		s.fs.AddFile("/f", value+"\n"+url.PathEscape(value)+"\n", 0o644)
+		r.Forget()
+
+		resolved = 0
+		for range 20 {
+			c, _, err := r.Compare(t.Context(), &plain, 1000)
+			if err != nil || string(c.Have) != "[secret]\n[secret]\n" {
+				t.Fatalf("a comparison shows %q, %v", c.Have, err)
+			}
+		}
+		if resolved != 1 {
+			t.Errorf("the secret was resolved %d times", resolved)
+		}
+	}
+}

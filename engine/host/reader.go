@@ -101,6 +101,8 @@ type Reader struct {
 	known      *secret.Known
 	formerOnce sync.Once
 	withheld   *withheld.Secrets
+	// toHide are the secrets that comparisons hide, and passwords those that an edit may not have.
+	toHide, passwords secretSet
 	// Passwords are those with which programs log in to their servers.
 	Passwords *serverlogin.Passwords
 	// lineTexts has files in which resources manage lines.
@@ -202,6 +204,8 @@ func (r *Reader) CloseFolders() {
 	r.answers.forget()
 	r.projects.Forget()
 	r.managed.forget()
+	r.toHide.forget()
+	r.passwords.forget()
 	r.containers.Forget()
 	r.sshd.Forget()
 	r.tree.DirCache.Forget()

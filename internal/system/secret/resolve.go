@@ -3,6 +3,7 @@ package secret
 import (
 	"bytes"
 	"context"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
@@ -60,7 +61,15 @@ type Resolver struct {
 	// the same one everywhere. Forget drops the errors: a program that hangs costs its timeout only once until then,
 	// however many resources need its value.
 	results map[string]result
+
+	openedMu sync.Mutex
+	// opened has the result of each decryption. The identity and the file are read each time, so a
+	// change to either is seen at once.
+	opened map[sealedInput]result
 }
+
+// sealedInput has the digests of an identity file and of an encrypted file.
+type sealedInput struct{ key, sealed [sha256.Size]byte }
 
 type result struct {
 	value Value
@@ -147,11 +156,6 @@ func (r *Resolver) age(name string) (Value, error) {
 		return Value{}, fmt.Errorf("identity: %w",
 			withRemedy(err, "create it with gyrum secret key, then run gyrum secret rekey --trust HOST=KEY in the catalog"))
 	}
-	identities, err := age.ParseIdentities(bytes.NewReader(key))
-	if err != nil {
-		// The parser's error is left out, since it may quote a line of the key.
-		return Value{}, fmt.Errorf("%s holds no identity that age understands: make one with age-keygen", IdentityPath)
-	}
 	if r.Catalog == nil {
 		return Value{}, errors.New("there is no catalog to read it from")
 	}
@@ -159,6 +163,30 @@ func (r *Resolver) age(name string) (Value, error) {
 	if err != nil {
 		return Value{}, withRemedy(err, "encrypt the value with age into this file of the catalog")
 	}
+
+	input := sealedInput{sha256.Sum256(key), sha256.Sum256(sealed)}
+	r.openedMu.Lock()
+	defer r.openedMu.Unlock()
+	if known, ok := r.opened[input]; ok {
+		return known.value, known.err
+	}
+
+	value, err := decrypt(key, sealed)
+	if r.opened == nil {
+		r.opened = map[sealedInput]result{}
+	}
+	r.opened[input] = result{value, err}
+	return value, err
+}
+
+// decrypt returns the value in an encrypted file. key is the content of the identity file.
+func decrypt(key, sealed []byte) (Value, error) {
+	identities, err := age.ParseIdentities(bytes.NewReader(key))
+	if err != nil {
+		// The parser's error is left out, since it may quote a line of the key.
+		return Value{}, fmt.Errorf("%s holds no identity that age understands: make one with age-keygen", IdentityPath)
+	}
+
 	var in io.Reader = bytes.NewReader(sealed)
 	if bytes.HasPrefix(bytes.TrimSpace(sealed), []byte(armor.Header)) {
 		in = armor.NewReader(in)

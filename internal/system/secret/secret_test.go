@@ -210,6 +210,15 @@ func TestAge(t *testing.T) {
 			t.Error("the error holds the identity")
 		}
 	}
+
+	first, _ := resolve("secrets/db.age")
+	if again, _ := resolve("secrets/db.age"); &again.Bytes()[0] != &first.Bytes()[0] {
+		t.Error("the same file was decrypted twice")
+	}
+	catalog["secrets/db.age"] = catalog["secrets/foreign.age"]
+	_, err = resolve("secrets/db.age")
+	refused(t, "changed file", "age:secrets/db.age", err, "not encrypted to the identity")
+
 	fs.AddFile(secret.IdentityPath, "AGE-SECRET-KEY-1DAMAGED"+word, 0o400)
 	_, err = resolve("secrets/db.age")
 	refused(t, "damaged identity", "age:secrets/db.age", err, "age-keygen")
