@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"maps"
@@ -286,12 +287,25 @@ func (f *originFinder) decide(ctx context.Context, s *plan.Step) bool {
 		}
 	case redeclared && record.Secrets != nil && (!sameSecrets || record.Content != nil):
 		s.Origin = f.originBySecretFile(ctx, s, record)
+	case (redeclared || f.catalogChanged) && isRecordedFile(s, record):
+		s.Origin = originOfMatch(record)
 	case redeclared || f.catalogChanged:
 		return false
 	default:
 		s.Origin = originOfEdit(record, false)
 	}
 	return true
+}
+
+// isRecordedFile reports whether a step has observed the same file as the record, with the content
+// that was declared then. The plugin need not be asked whether such a file matches that declaration.
+func isRecordedFile(s *plan.Step, record baseline.Record) bool {
+	if record.Content == nil || record.Secrets != nil || s.Resource.CustomTraits != nil {
+		return false
+	}
+
+	isSame := bytes.Equal(record.Observed, s.Observation.Observed)
+	return isSame && canonical.Members(record.Observed).Text("sha256") == record.Content.SHA256
 }
 
 // fileAccess is the part of a file's observed record that is not about its content.

@@ -27,8 +27,8 @@ type Survey struct {
 	services []Service
 	// required and used cache requiredBy and paths by the service's name, because a plan can remove thousands of files.
 	required, used map[string][]string
-	// below caches the indexes of those lists.
-	below map[pathList]firstPaths
+	// users caches usersOf by its argument.
+	users map[bool]placeUsers
 	// changing caches mayChange.
 	changing map[string]bool
 	// jobs caches jobPaths, and jobPlaces has the places that these paths are at or below.
@@ -40,14 +40,35 @@ type Survey struct {
 func NewSurvey(h Host) *Survey {
 	return &Survey{
 		host: h, services: Services(h),
-		required: map[string][]string{}, used: map[string][]string{}, below: map[pathList]firstPaths{},
+		required: map[string][]string{}, used: map[string][]string{}, users: map[bool]placeUsers{},
 	}
 }
 
-// pathList names the required paths of a service, or all that it uses.
-type pathList struct {
-	service    string
-	isRequired bool
+// placeUsers has the services that use something at or below a place, each with the first such path.
+type placeUsers map[string]map[string]string
+
+// usersOf indexes the paths that the services require, or all that they use.
+func (v *Survey) usersOf(onlyRequired bool) placeUsers {
+	if users := v.users[onlyRequired]; users != nil {
+		return users
+	}
+
+	pathsOf := v.paths
+	if onlyRequired {
+		pathsOf = v.requiredBy
+	}
+
+	users := placeUsers{}
+	for _, s := range v.services {
+		for place, p := range indexPaths(pathsOf(s)) {
+			if users[place] == nil {
+				users[place] = map[string]string{}
+			}
+			users[place][s.Name] = p
+		}
+	}
+	v.users[onlyRequired] = users
+	return users
 }
 
 // firstPaths has the first of some paths that is at or below a place, by the merged name of that.
@@ -170,21 +191,15 @@ func (v *Survey) requiredBy(s Service) []string {
 
 // usesPath is test for a path.
 func (v *Survey) usesPath(removed string, gone bool) func(Service) string {
-	definition, _ := unitfile.DefinitionAt(removed)
-	place := merged(removed)
+	definition, defines := unitfile.DefinitionAt(removed)
+	isUnitFile := defines && !definition.DropIn
+	users := v.usersOf(gone)[merged(removed)]
+
 	return func(s Service) string {
-		if !gone && s.File == "" && !definition.DropIn && unitfile.Defines(removed, s.Name) {
+		if !gone && s.File == "" && isUnitFile && unitfile.Defines(removed, s.Name) {
 			return "this is its unit file"
 		}
-
-		list := pathList{service: s.Name, isRequired: gone}
-		if v.below[list] == nil && gone {
-			v.below[list] = indexPaths(v.requiredBy(s))
-		} else if v.below[list] == nil {
-			v.below[list] = indexPaths(v.paths(s))
-		}
-
-		if p := v.below[list][place]; p != "" {
+		if p := users[s.Name]; p != "" {
 			return "it uses " + livestate.Shown(p)
 		}
 		return ""
