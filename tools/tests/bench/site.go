@@ -140,7 +140,7 @@ func (s *site) run(st stage, c command, limit time.Duration) (figure, error) {
 	if st.isOnHost || c.isOnHost {
 		machine = s.host
 	}
-	line := []string{"timeout", "--kill-after=2", fmt.Sprint(limit.Seconds()), "sh", "-ec", s.script(c.run)}
+	line := []string{"timeout", "--signal=KILL", fmt.Sprint(limit.Seconds()), "sh", "-ec", s.script(c.run)}
 	j := jobs{Rounds: 1, Jobs: []job{{Name: "the command", Command: line, Exit: c.exit}}}
 
 	if st.isOnHost || st.isRemote {
