@@ -98,7 +98,7 @@ var stages = []stage{
 		commands: localCommands,
 		isOnHost: true,
 		setUp: []step{{host: `sh -e /var/tmp/furnish; start_with_files_only; apply; restore_catalog; apply
-			for run in $(seq $((2 * SIZE))); do chmod 700 /etc/many; apply --only directory:/etc/many; done
+			for run in $(seq $((2 * SIZE))); do chmod 775 /etc/many; apply --only directory:/etc/many; done
 			gyrum check --record /var/tmp/h0.tape; save`}},
 		restore: []step{{host: "restore_catalog; restore"}},
 	},
