@@ -102,7 +102,7 @@ func selectRows(name string, pattern *regexp.Regexp) (selected []table, err erro
 		whole := len(t.rows)
 		t.rows = slices.DeleteFunc(slices.Clone(t.rows), func(r row) bool { return !pattern.MatchString(r.String()) })
 		t.paired = t.paired && len(t.rows) == whole
-		if len(t.rows) > 0 && (name == "" && t.name != "tutorial" || name == t.name) {
+		if len(t.rows) > 0 && (name == "" && t.name != "tutorial" && !t.paired || name == t.name) {
 			selected = append(selected, t)
 		}
 	}
