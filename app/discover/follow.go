@@ -228,15 +228,30 @@ func (p *proposal) adoptable(path string, web bool) *file {
 	if len(p.m.ownersOf(path)) > 0 || IsGenerated(path) || p.isPlaced(path) || p.tracked(path) != nil || p.m.isWrittenByContainer(path) {
 		return nil
 	}
+
+	hasKnownName := configurationName().MatchString(path) || web && webName().MatchString(path)
+	if !hasKnownName && !p.m.isLinkOrExecutable(path) { // data is not worth reading
+		return nil
+	}
+
 	f := p.m.look(path)
 	if f == nil || f.tooLarge || p.m.installed.came(f.info) || p.m.madeByPackage(f.info) && !p.m.writtenByGyrum(f) {
 		return nil
 	}
 	isProgram := f.info.Mode()&0o100 != 0 && (strings.HasPrefix(string(f.raw), "#!") || strings.HasPrefix(string(f.raw), "\x7fELF"))
-	if f.target != "" || isProgram || configurationName().MatchString(path) || web && webName().MatchString(path) {
+	if f.target != "" || isProgram || hasKnownName {
 		return f
 	}
 	return nil
+}
+
+// isLinkOrExecutable reports false in a FUSE or network file system, without touching it.
+func (m *Machine) isLinkOrExecutable(path string) bool {
+	if m.host.isForeign(path) {
+		return false
+	}
+	info, err := m.stat(path)
+	return err == nil && info.Mode()&(fs.ModeSymlink|0o100) != 0
 }
 
 // addTree adds the code and the static files of a web root or an application's directory, unless there are too many.

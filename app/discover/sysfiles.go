@@ -1,6 +1,8 @@
 package discover
 
 import (
+	"path/filepath"
+	"slices"
 	"strings"
 
 	"gyrum.ai/internal/util/lazy"
@@ -11,7 +13,21 @@ import (
 
 // IsGenerated reports whether a program derives a file from other state, so that losing it loses
 // nothing. Only these files may go unreported.
-func IsGenerated(path string) bool { return generatedPath().MatchString(path) }
+func IsGenerated(path string) bool {
+	return isGeneratedAnywhere(path) || generatedPath().MatchString(path)
+}
+
+// isGeneratedAnywhere reports whether a file is a cache or a leftover, in whichever directory. As a
+// part of generatedPath, these would keep it from rejecting a path by its first names.
+func isGeneratedAnywhere(path string) bool {
+	return strings.HasSuffix(path, "~") || slices.Contains(leftoverExtensions, filepath.Ext(path)) ||
+		strings.Contains(path, "/__pycache__/") || strings.Contains(path, "/lost+found/")
+}
+
+var leftoverExtensions = []string{
+	".dpkg-old", ".dpkg-new", ".dpkg-dist", ".dpkg-bak", ".dpkg-tmp", ".ucf-old", ".ucf-new", ".ucf-dist",
+	".swp", ".swo", ".pyc",
+}
 
 // IsOfMachine reports whether a file describes one machine: its identity, network, disks or boot.
 // Reports list such files.
@@ -29,7 +45,7 @@ var generatedPath = lazy.Whole(
 	`/etc/apparmor\.d/cache(\.d)?/.*`, `/etc/console-setup/cached_.*`, `/etc/apt/apt\.conf\.d/0\dautoremove-(kernels|postgresql)`,
 	`/usr/lib/(modules/.*|udev/hwdb\.bin|locale/locale-archive|[^/]+/(gconv/gconv-modules|gio/modules/giomodule|gdk-pixbuf[^/]*/[^/]+/loaders)\.cache)`,
 	`/usr/share/(mime/.*|info/dir(\.old)?|applications/mimeinfo\.cache|icons/[^/]+/icon-theme\.cache|glib-2\.0/schemas/gschemas\.compiled|fonts/.*\.uuid)`,
-	`/usr/(local/)?(share/)?man(/.*)?`, `.*/__pycache__/.*`,
+	`/usr/(local/)?(share/)?man(/.*)?`,
 	// The records of the package manager and of system services.
 	`/var/lib/(apt|dpkg|ucf|pam|systemd|dbus|sudo|logrotate|man-db|misc|python|sgml-base|xml-core|dictionaries-common|emacsen-common|ispell|aspell|vim)/.*`,
 	`/var/lib/(dhcp|dhcpcd|chrony|ntp|ntpsec|PackageKit|polkit-1|unattended-upgrades|update-rc\.d|insserv|ieee-data|usbutils|os-prober|apache2/(conf|module|site)|php/(modules|sessions))/.*`,
@@ -40,7 +56,7 @@ var generatedPath = lazy.Whole(
 	`/etc/systemd/(system|user)/([^/]+\.(wants|requires)/)?snap[-.][^/]*`, `/etc/udev/rules\.d/70-snap\..*`, `/snap/.*`,
 	// What shells, editors and package managers leave behind.
 	`(/root|/home/[^/]+)/(\.(\w+_history|lesshst|viminfo|wget-hsts|sudo_as_admin_successful|selected_editor|ssh/known_hosts\.old)|\.(cache|ansible/tmp)/.*)`,
-	`.*(~|\.(dpkg-(old|new|dist|bak|tmp)|ucf-(old|new|dist)|swp|swo|pyc))`, `/etc/.*/\.placeholder`, `/etc/ufw/\w+\.rules\.\d{8}_\d{6}`, `.*/lost\+found/.*`,
+	`/etc/.*/\.placeholder`, `/etc/ufw/\w+\.rules\.\d{8}_\d{6}`,
 	// gyrum's own state, and what only a rehearsal copy has.
 	`/var/lib/gyrum[^/]*/.*`, `/gyrum-rehearsal/.*`, `/(etc|usr/lib)/.*gyrum-rehearsal[^/]*`,
 )

@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"unicode/utf8"
 
 	"golang.org/x/sys/unix"
@@ -106,13 +107,19 @@ func ReadEntry(path string) Entry {
 // digest returns "" for a file that cannot be read.
 func digest(path string) string { return hashFile(path, sha256.New()) }
 
+// hashBuffers spares each file the buffer that os.File.WriteTo would allocate.
+var hashBuffers = sync.Pool{New: func() any { return new([32 << 10]byte) }}
+
 func hashFile(path string, sum hash.Hash) string {
 	f, err := os.OpenFile(path, os.O_RDONLY|unix.O_NOFOLLOW|unix.O_NONBLOCK, 0)
 	if err != nil {
 		return ""
 	}
 	defer f.Close()
-	if _, err := io.Copy(sum, f); err != nil {
+
+	buffer := hashBuffers.Get().(*[32 << 10]byte)
+	defer hashBuffers.Put(buffer)
+	if _, err := io.CopyBuffer(sum, struct{ io.Reader }{f}, buffer[:]); err != nil {
 		return ""
 	}
 	return fmt.Sprintf("%x", sum.Sum(nil))

@@ -175,6 +175,8 @@ type survey struct {
 	foreign, keys map[string]bool
 	// apart has the paths that are no part of the directory around them.
 	apart map[string]bool
+	// recordedSums caches the results of readSums by package.
+	recordedSums map[string]map[string]string
 }
 
 // Take returns the inventory of the system that the program runs in. It includes the instances of the custom types, and leaves out the

@@ -278,14 +278,29 @@ const OverrideAdvice = "declare a command that runs dpkg-statoverride"
 
 // recordedSum returns the digest of a packaged file that is not configuration, or "" if there is no single one.
 func (s *survey) recordedSum(path string) string {
-	if owners := s.owners[path]; len(owners) == 1 { // otherwise it is diverted
-		for line := range strings.Lines(ReadText(strings.TrimSuffix(s.lists[owners[0]].path, "list") + "md5sums")) {
-			if sum, name, _ := strings.Cut(strings.TrimSuffix(line, "\n"), "  "); merged("/"+name) == path {
-				return sum
-			}
-		}
+	owners := s.owners[path]
+	if len(owners) != 1 { // it is diverted
+		return ""
 	}
-	return ""
+
+	if s.recordedSums[owners[0]] == nil {
+		if s.recordedSums == nil {
+			s.recordedSums = map[string]map[string]string{}
+		}
+		s.recordedSums[owners[0]] = readSums(strings.TrimSuffix(s.lists[owners[0]].path, "list") + "md5sums")
+	}
+	return s.recordedSums[owners[0]][path]
+}
+
+// readSums returns the first digest of each path in a package's file md5sums.
+func readSums(file string) map[string]string {
+	sums := map[string]string{}
+	for line := range strings.Lines(ReadText(file)) {
+		sum, name, _ := strings.Cut(strings.TrimSuffix(line, "\n"), "  ")
+		path := merged("/" + name)
+		sums[path] = cmp.Or(sums[path], sum)
+	}
+	return sums
 }
 
 // md5Of returns "" for a file that cannot be read.
