@@ -203,7 +203,7 @@ func TestComparisonsResolveSecretsOnceForEachCheck(t *testing.T) {
 	s := newStage(t)
 	plain := declare(`{"type":"file","id":"file:/f","path":"/f","mode":"0644"}`)
 	plain.Content = &drift.Content{Open: func() ([]byte, error) { return nil, nil }}
-	line := declare(`{"type":"line","id":"line:l","path":"/l","line":"a ${secret:t}"}`)
+	line := declare(`{"type":"line","id":"line:l","path":"/l","secrets":{"t":{"secret_ref":"file:/t"}}}`)
 	line.Secrets["secrets.t"] = drift.SecretRef{Provider: "file", Name: "/t"}
 
 	resolved := 0
