@@ -47,7 +47,7 @@ func (c *Controller) Relay(command, words string, sel change.Selection, args ...
 		case "remove":
 			h.result = c.call(h, remote.Request{Kind: remote.Remove, Host: h.Name, Flags: c.Flags})
 		default:
-			r.Downloads = command == "rehearse"
+			r.Downloads = command == "rehearse" && h.mayFetch(change.Apply)
 			h.result = c.callWithCatalog(h, r)
 		}
 		c.printResult(h)
