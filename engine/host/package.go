@@ -187,9 +187,10 @@ func (r *Reader) packageState(ctx context.Context, q nameRequest) (packageReply,
 	return packageReply(s), err
 }
 
-// firstPackage returns the name of the declared package that reports an interrupted run of dpkg: the first one that is
-// declared present, or else the first one. One that may never be installed comes last, since it could not complete that run.
-func (r *Reader) firstPackage() string {
+// findFirstPackage returns the name of the declared package that reports an interrupted run of
+// dpkg: the first one that is declared present, or else the first one. One that may never be
+// installed comes last, since it could not complete that run.
+func (r *Reader) findFirstPackage() string {
 	changes := slices.DeleteFunc(r.declaredPackages(), func(c PackageChange) bool { return hasAlternatives(r.resources[typePackage+":"+c.Name]) })
 	if len(changes) == 0 {
 		changes = r.declaredPackages()

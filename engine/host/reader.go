@@ -119,6 +119,9 @@ type Reader struct {
 	made    func() []string
 	ignored func(p string, folder bool) bool
 
+	// firstPackage caches findFirstPackage.
+	firstPackage func() string
+
 	// memberships has the groups that membership resources name, by user.
 	memberships map[string][]string
 
@@ -146,6 +149,7 @@ func NewReader(cfg ReadConfig, resources []drift.Resource) *Reader {
 	r.cfg.Secrets = watched{cfg.Secrets, r}
 	r.withheld = withheld.New(liveReader{r}, cfg.SecretDigests, r.known)
 	r.Passwords = serverlogin.New(liveReader{r}, r.known)
+	r.firstPackage = sync.OnceValue(r.findFirstPackage)
 	r.sshd = newSSHD(r)
 	r.readers = newSurvey(r)
 	for i := range resources {

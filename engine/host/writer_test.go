@@ -159,6 +159,21 @@ func TestPackages(t *testing.T) {
 	s.holds(s.ask("package_simulate", `{"name":"a","state":"present"}`), `"ok":true`, `"removes":[]`)
 }
 
+func TestAPackageIsObservedWithoutReadingTheOthers(t *testing.T) {
+	allocations := func(count int) float64 {
+		var packages []drift.Resource
+		for i := range count {
+			packages = append(packages, declare(fmt.Sprintf(`{"type":"package","id":"package:p%d","name":"p%[1]d"}`, i)))
+		}
+		s := newStage(t, packages...)
+		return testing.AllocsPerRun(1, func() { s.ask("package", `{"name":"p1"}`) })
+	}
+
+	if few, many := allocations(2), allocations(200); many > 2*few {
+		t.Errorf("got %.0f allocations among 2 packages, and %.0f among 200", few, many)
+	}
+}
+
 func TestCommands(t *testing.T) {
 	shell := declare(`{"type":"command","id":"command:a","run":"echo $A | cat","timeout":"90s","env":{"A":"1"},"cwd":"/srv"}`)
 	list := declare(`{"type":"command","id":"command:b","run":["/bin/echo","a b"],"timeout":"10m"}`)
