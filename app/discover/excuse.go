@@ -17,6 +17,10 @@ import (
 // Excuse finds the resources of newly written roles that have no effect on the host either, such as a file whose name cron skips. It
 // marks them in their manifests, so that neither lint nor a check reports them, and returns a note for each. It exists for gyrum adopt.
 func Excuse(root *os.Root, roles []*Role) (notes []string, err error) {
+	if !slices.ContainsFunc(roles, func(r *Role) bool { return r.isWholeManifest(root) }) {
+		return nil, nil // lint would render each host of the catalog in vain
+	}
+
 	c, err := catalog.Open(root.Name())
 	if err != nil {
 		return nil, err
@@ -47,6 +51,12 @@ func manifestOf(root *os.Root, role string) string {
 	return catalog.Locate(root.FS(), path.Join("host-roles", role+".yaml"))
 }
 
+// isWholeManifest reports whether the catalog has exactly this role, and no older or extended one.
+func (r *Role) isWholeManifest(root *os.Root) bool {
+	raw, err := root.ReadFile(manifestOf(root, r.Name))
+	return err == nil && bytes.Equal(raw, r.YAML())
+}
+
 func excuse(root *os.Root, roles []*Role, findings []catalog.Finding) (notes []string, err error) {
 	excusable := []string{lint.RuleSkipped, lint.RuleMode, "cron-step", "job-ignored", lint.RuleFilled}
 	byFile := map[string][]catalog.Finding{}
@@ -58,10 +68,7 @@ func excuse(root *os.Root, roles []*Role, findings []catalog.Finding) (notes []s
 
 	for _, r := range roles {
 		name, isChanged := manifestOf(root, r.Name), false
-		if len(byFile[name]) == 0 {
-			continue
-		}
-		if raw, readErr := root.ReadFile(name); readErr != nil || !bytes.Equal(raw, r.YAML()) { // the manifest is older than the role
+		if len(byFile[name]) == 0 || !r.isWholeManifest(root) {
 			continue
 		}
 		for _, f := range byFile[name] {
