@@ -96,7 +96,9 @@ type Role struct {
 	replacesLines []string
 	// sources are the names in its files folder that the catalog's role uses already.
 	sources []string
-	index   index
+	// filesBelow has the names that were stored in Files, by each directory above them.
+	filesBelow map[string][]string
+	index      index
 }
 
 // Declared is what the catalog already declares for the host. It is not proposed again.

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"fmt"
 	"io/fs"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -167,13 +166,30 @@ func (r *Role) store(path string, raw []byte) string {
 		r.Files = map[string][]byte{}
 	}
 	r.Files[name] = slices.Concat([]byte{}, raw) // never nil, also for an empty file
+
+	if r.filesBelow == nil {
+		r.filesBelow = map[string][]string{}
+	}
+	for dir := filepath.Dir(name); dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		r.filesBelow[dir] = append(r.filesBelow[dir], name)
+	}
 	return name
 }
 
 // isTaken reports whether a name in the role's files folder is in use, or collides with a directory.
 func (r *Role) isTaken(name string) bool {
+	isStored := func(other string) bool {
+		_, found := r.Files[other]
+		return found
+	}
+	for above := name; above != filepath.Dir(above); above = filepath.Dir(above) {
+		if isStored(above) {
+			return true
+		}
+	}
+
 	collides := func(other string) bool { return subpath.Within(name, other) || subpath.Within(other, name) }
-	return slices.ContainsFunc(r.sources, collides) || slices.ContainsFunc(slices.Collect(maps.Keys(r.Files)), collides)
+	return slices.ContainsFunc(r.filesBelow[name], isStored) || slices.ContainsFunc(r.sources, collides)
 }
 
 func (m *Machine) stat(path string) (fs.FileInfo, error) { return os.Lstat(m.host.path(path)) }

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"gyrum.ai/app/discover/sieve"
 	"gyrum.ai/internal/system/files"
 	"gyrum.ai/internal/util/lazy"
 	"gyrum.ai/internal/util/subpath"
@@ -27,7 +28,7 @@ var (
 	// dataName matches the directories of an application that it writes to, or that a build creates.
 	dataName = lazy.Regexp(`(?i)^(\..*|uploads?|files|cache|te?mp|logs?|data|db|state|var|storage|sessions?|media|backups?|node_modules|vendor|v?env|__pycache__)$`)
 	// Only files with these names are adopted outside /etc and /usr/local. An apply would overwrite data with an old copy.
-	configurationName = lazy.Regexp(`(?i)(\.(conf|cfg|cnf|ini|ya?ml|toml|env|properties|pem|crt|cer|key|pub|gpg|asc|sh|py|pl|rb|php|lua|[mc]?js|html?|css|tmpl|j2)|htpasswd|htaccess|pgpass|(config|settings|package)\.json|requirements\.txt)$`)
+	configurationName = sieve.Regexp(`(?i)(\.(conf|cfg|cnf|ini|ya?ml|toml|env|properties|pem|crt|cer|key|pub|gpg|asc|sh|py|pl|rb|php|lua|[mc]?js|html?|css|tmpl|j2)|htpasswd|htaccess|pgpass|(config|settings|package)\.json|requirements\.txt)$`)
 	webName           = lazy.Regexp(`(?i)\.(txt|xml|json|webmanifest|map|ico|svg|png|jpe?g|gif|webp|avif|woff2?|ttf|pdf|wasm)$`)
 	// script matches a program that may load modules from its own directory.
 	script = lazy.Regexp(`^/(opt|srv)/.+/[^/]+\.(py|pl|rb|php|[mc]?js)$`)

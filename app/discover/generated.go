@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"gyrum.ai/app/discover/sieve"
 	"gyrum.ai/internal/system/pkgdb"
 	"gyrum.ai/internal/util/lazy"
 )
@@ -16,7 +17,7 @@ func generated(path string) bool {
 }
 
 // notProposed matches the files that differ between machines, or that other types or tools manage. Unlike generated files, reports list them.
-var notProposed = lazy.Regexp(`^(` + strings.Join([]string{
+var notProposed = sieve.Regexp(`^(` + strings.Join([]string{
 	`/etc/(hosts|fstab|localtime|timezone|papersize|locale\.gen|locale\.conf|shells|os-release|debian_version|lsb-release)`,
 	`/etc/(X11|udev|python3.*|emacs|letsencrypt|dpkg)/.*`, `/etc/(.*/)?\.git/.*`, `/etc/default/locale`, `/etc/ca-certificates\.conf.*`,
 	`/etc/apt/sources\.list`, `.*\.(bak|orig|rej)`,

@@ -2,6 +2,7 @@ package discover
 
 import (
 	"fmt"
+	"os"
 	"testing"
 	"time"
 )
@@ -31,6 +32,49 @@ func allocationsOfSurvey(t *testing.T, n int) float64 {
 func TestASurveyGrowsNoFasterThanTheHost(t *testing.T) {
 	if small, large := allocationsOfSurvey(t, 10), allocationsOfSurvey(t, 100); large > 10*small {
 		t.Errorf("got %.0f allocations for 10 packages, and %.0f for 100", small, large)
+	}
+}
+
+func TestStoringAFileDoesNotListTheOthers(t *testing.T) {
+	r := &Role{}
+	for i := range 1000 {
+		r.store(fmt.Sprint("/etc/app/", i), nil)
+	}
+
+	if got := testing.AllocsPerRun(1, func() { r.isTaken("new") }); got > 0 {
+		t.Errorf("got %.0f allocations", got)
+	}
+	for _, c := range [][2]string{{"/srv/x/1", "x/1"}, {"/etc/x", "etc/x"}, {"/srv/2/3", "srv/2/3"}, {"/srv", "_srv"}} {
+		if got := r.store(c[0], nil); got != c[1] {
+			t.Errorf("%s: got %s, want %s", c[0], got, c[1])
+		}
+	}
+}
+
+func TestExtendingARoleLintsNoOtherRole(t *testing.T) {
+	root, err := os.OpenRoot(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer root.Close()
+	if err := root.Mkdir("hosts", 0o755); err != nil {
+		t.Fatal(err)
+	}
+	for i := range 100 {
+		r := &Role{Name: fmt.Sprint("app", i), Resources: []Resource{NewResource("package", "name", "app")}}
+		if err := Write(root, r); err != nil {
+			t.Fatal(err)
+		}
+	}
+	added := &Role{Name: "app0", Resources: []Resource{NewResource("package", "name", "tree")}}
+	if err := Extend(root, added); err != nil {
+		t.Fatal(err)
+	}
+
+	got := testing.AllocsPerRun(1, func() { _, err = Excuse(root, []*Role{added}) })
+
+	if err != nil || got > 2000 {
+		t.Errorf("got %.0f allocations, and %v", got, err)
 	}
 }
 

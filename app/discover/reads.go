@@ -157,8 +157,15 @@ func (r *reading) includes(x Resource, isOwn bool) bool {
 		return false
 	case x.Type == "git":
 		return u.local() && isOwn || r.runsFrom(path) || u.runsPHP() && r.m.hasPHP(path)
-	case !x.isFile(), unitfile.IsQuadletDefinition(path): // those that count are inputs without being listed
-		return false
+	}
+
+	// The quadlets that count are inputs without being listed.
+	return x.isFile() && r.includesFile(x, isOwn) && !unitfile.IsQuadletDefinition(path)
+}
+
+func (r *reading) includesFile(x Resource, isOwn bool) bool {
+	u, path := r.u, x.path()
+	switch {
 	case slices.Contains(u.environment, path) || u.loads(path):
 		return true
 	case daemonSettings[u.name] != "":

@@ -195,12 +195,14 @@ func (p *proposal) link(all []*Role) {
 	having := func(matches func(Resource) bool) []*Role {
 		return slices.DeleteFunc(slices.Clone(all), func(r *Role) bool { return !slices.ContainsFunc(r.Resources, matches) })
 	}
+	withAptSources := having(func(x Resource) bool { return isAptSource(x.path()) })
+
 	for _, wanted := range []func(r *Role) []*Role{
 		func(r *Role) []*Role {
 			if !slices.ContainsFunc(r.Resources, func(x Resource) bool { return x.Type == "package" }) {
 				return nil
 			}
-			return having(func(x Resource) bool { return isAptSource(x.path()) })
+			return withAptSources
 		},
 		func(r *Role) []*Role {
 			used := r.accounts()

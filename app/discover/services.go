@@ -35,8 +35,10 @@ var systemdConfiguration = lazy.Regexp(`^/etc/systemd/(\w+)\.conf(\.d/[^/]+\.con
 
 // loads reports whether the unit is known to keep a file in memory.
 func (u *unit) loads(path string) bool {
-	if found := systemdConfiguration().FindStringSubmatch(path); found != nil {
-		return u.name == "systemd-"+found[1]+".service"
+	if strings.HasPrefix(path, "/etc/systemd/") {
+		if found := systemdConfiguration().FindStringSubmatch(path); found != nil {
+			return u.name == "systemd-"+found[1]+".service"
+		}
 	}
 	return u.caches(path) || slices.ContainsFunc(u.services, func(s service) bool {
 		return s.configuration.Loads(path) && s.LoadOf(path) != services.AtEachUse

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"gyrum.ai/internal/util/lazy"
+	"gyrum.ai/app/discover/sieve"
 )
 
 // This file classifies the files that no manifest should declare. Adoption, comparisons and dry
@@ -36,7 +36,7 @@ func IsOfMachine(path string) bool {
 	return !decidesLogins && ofMachine().MatchString(path)
 }
 
-var generatedPath = lazy.Whole(
+var generatedPath = sieve.Whole(
 	// Accounts, which are read as such.
 	`/etc/(passwd|group|shadow|gshadow|subuid|subgid)-?`, `/etc/\.pwd\.lock`, `/etc/security/opasswd`,
 	// What is made from other files.
@@ -61,7 +61,7 @@ var generatedPath = lazy.Whole(
 	`/var/lib/gyrum[^/]*/.*`, `/gyrum-rehearsal/.*`, `/(etc|usr/lib)/.*gyrum-rehearsal[^/]*`,
 )
 
-var ofMachine = lazy.Whole(
+var ofMachine = sieve.Whole(
 	`/etc/(machine-id|machine-info|hostname|hostid|resolv\.conf|crypttab|adjtime|mailname|vconsole\.conf|kernel-img\.conf)`, `/etc/ssh/ssh_host_.*`, `/etc/docker/key\.json`,
 	`/etc/(network|netplan|cloud|initramfs-tools|kernel|grub\.d|lvm|mdadm|iscsi|console-setup|dracut.*|vmware-tools|systemd/network)/.*`,
 	`/etc/NetworkManager/system-connections/.*`, `/etc/default/(grub.*|keyboard|console-setup|networking)`,

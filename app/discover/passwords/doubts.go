@@ -7,6 +7,7 @@ import (
 	"strings"
 	"unicode"
 
+	"gyrum.ai/app/discover/sieve"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/internal/record/manualedit"
 	"gyrum.ai/internal/util/lazy"
@@ -185,9 +186,9 @@ func (v Vocabulary) isLabel(run string) bool {
 }
 
 var (
-	uuid = lazy.Regexp(`\b[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}\b`)
+	uuid = sieve.Regexp(`\b[[:xdigit:]]{8}(-[[:xdigit:]]{4}){3}-[[:xdigit:]]{12}\b`)
 	// identifies matches what precedes a random value that is public: a digest, a public key, or the name of a device.
-	identifies = lazy.Regexp(`(?i)uuid|/dev/(disk|mapper|serial)/|ssh-(rsa|ed25519)|ecdsa-sha2|pub(lic)?.?key|dkim|signed-by|keyserver|fingerprint|` +
+	identifies = sieve.Regexp(`(?i)uuid|/dev/(disk|mapper|serial)/|ssh-(rsa|ed25519)|ecdsa-sha2|pub(lic)?.?key|dkim|signed-by|keyserver|fingerprint|` +
 		`\b(DNSKEY|DS|SSHFP|TLSA|RRSIG)\b|sha-?(1|256|384|512)|md5|checksum|digest|integrity|;base64,|/blob/|\b(commit|rev(ision)?)\b`)
 	// protects matches what precedes a secret, even if it names a digest too.
 	protects = lazy.Regexp(`(?i)pass|secret|token|private|hmac`)

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"unicode"
 
+	"gyrum.ai/app/discover/sieve"
 	"gyrum.ai/engine/catalog"
 	"gyrum.ai/internal/format/passwd"
 	"gyrum.ai/internal/util/lazy"
@@ -33,9 +34,10 @@ type Place struct {
 // form is a syntax that reveals a password, although no name does.
 type form struct {
 	// file and line, unless nil, limit the form to some paths and lines.
-	file, line func() *regexp.Regexp
+	file func() *regexp.Regexp
+	line func() *sieve.Pattern
 	// pattern matches the text before the password, or has the password in its group "value". Its group "name" is optional.
-	pattern func() *regexp.Regexp
+	pattern func() *sieve.Pattern
 	// isQuoted is set if only a value in quotes counts.
 	isQuoted, isURL bool
 }
@@ -43,48 +45,48 @@ type form struct {
 const argument = `(?:"[^"]*"|'[^']*'|[^,"']+)\s*,\s*`
 
 var forms = []form{
-	{pattern: lazy.Regexp(`[A-Za-z][\w+.-]*://[^/\s:@"']*:(?P<value>[^\s"@]+(?:@[^\s"'@/:,]+)*)@`), isURL: true},
-	{pattern: lazy.Regexp(`\b\w+:(?P<value>[^\s"']+)@(?:tcp|unix)\(`)}, // Go's driver for MySQL
-	{pattern: lazy.Regexp(`(?:^(?P<name>[\w.@-]+):(?:\{[\w.-]+\})?)?(?P<value>` + passwd.HashPattern + `)`)},
-	{pattern: lazy.Regexp(`^(?P<name>[\w.@-]+):\{(?i:PLAIN|CLEAR|CLEARTEXT)\}(?P<value>.+?)(?::\d*:\d*(?::.*)?)?$`)},
-	{pattern: lazy.Regexp(`\b(?:hooks\.slack\.com/services|discord(?:app)?\.com/api/(?P<name>webhooks))/(?P<value>\w+/[\w/-]{20,})`)},
-	{pattern: lazy.Regexp(`(?i)\b(?P<name>authorization)["':\s]+(?:basic|bearer)\s+(?P<value>[\w+/.=~-]{6,})`)},
-	{pattern: lazy.Regexp(`"(?P<name>auth)"\s*:\s*"(?P<value>[\w+/]{12,}=*)"`)}, // Docker
-	{pattern: lazy.Regexp(`^\s*(?P<name>stats)\s+auth\s+[^\s:]+:`)},             // HAProxy
-	{pattern: lazy.Regexp(`^\s*(?:user|machine|default|login)\s.*\bpassword\s+`)},
-	{pattern: lazy.Regexp(`\s>`), line: lazy.Regexp(`^\s*user\s+\S+\s.*\bon\b`)}, // Redis
-	{pattern: lazy.Regexp(`^\s*sentinel\s+(?P<name>auth-pass)\s+\S+\s+`)},
-	{pattern: lazy.Regexp(`^\s*(?:(?:ro|rw|trap|auth)community6?|(?:trap2?|inform)sink\s+\S+|com2sec6?(?:\s+-Cn\s+\S+)?\s+\S+\s+\S+)\s+`)}, // Net-SNMP
-	{pattern: lazy.Regexp(`\s(?:MD5|SHA|AES|DES)[\d-]*\s+`), line: lazy.Regexp(`^\s*createUser\s`)},
-	{pattern: lazy.Regexp(`:\s*(?P<name>PSK|EAP|XAUTH)\s+`), isQuoted: true}, // IPsec
-	{pattern: lazy.Regexp(`\b(?P<name>redis|valkey)-cli\s(?:[^|;&]*?\s)?-a\s+`)},
-	{pattern: lazy.Regexp(`\b(?P<name>mysql|mariadb)[\w-]*\s(?:[^|;&]*?\s)?-p`)},
-	{pattern: lazy.Regexp(`\b(?P<name>sshpass)\s+-p\s*`)},
-	{pattern: lazy.Regexp(`\b(?P<name>curl)\s(?:.*\s)?(?:-u|--user)\s*["']?[^\s:]+:`)},
-	{pattern: lazy.Regexp(`\s-pass(?:in|out|word)?\s+pass:`)}, // OpenSSL
-	{pattern: lazy.Regexp(`\s-pass(?:in|out|word)?\s+["']pass:(?P<value>[^"']+)`)},
-	{pattern: lazy.Regexp(`\b(?P<name>openssl)\s(?:[^|;&]*?\s)?-k\s+`)},
-	{pattern: lazy.Regexp(`\b(?P<name>lftp)\s(?:.*\s)?-u\s*["']?[^\s,]+,`)},
-	{pattern: lazy.Regexp(`\b(?P<name>swaks)\s(?:[^|;&]*?\s)?--?ap\s+`)},
-	{pattern: lazy.Regexp(`\b(?P<name>ldap)(?:search|add|modify|delete|passwd|whoami)\s(?:[^|;&]*?\s)?-w\s*`)},
-	{pattern: lazy.Regexp(`\b(?P<name>ipmitool|mosquitto_[ps]ub)\s(?:[^|;&]*?\s)?-P\s*`)},
-	{pattern: lazy.Regexp(`\b(?P<name>smbclient)\s(?:[^|;&]*?\s)?-U\s*["']?[^\s%]+%`)},
-	{pattern: lazy.Regexp(`\becho\s+["']?(?P<name>[\w.-]+):`), line: lazy.Regexp(`\|\s*(sudo\s+)?chpasswd\b`)},
-	{pattern: lazy.Regexp(`(?i)[;"'](?P<name>pwd)=(?P<value>[^;"']+)`)}, // a connection string
-	{pattern: lazy.Regexp(`\s` + passwordOption + `\s+`)},
-	{pattern: lazy.Regexp(`(?i)\b(?:IDENTIFIED\s+BY|(?:WITH|LOGIN|ENCRYPTED)\s+PASSWORD)\s+`), isQuoted: true},
-	{pattern: lazy.Regexp(`(?:\bmysqli_connect|\bnew\s+\\?(?:mysqli|PDO)|\bDBI->connect)\(\s*` + argument + argument), isQuoted: true},
-	{pattern: lazy.Regexp(`(?:\.|->)(?P<name>auth)\(\s*`), isQuoted: true},
-	{pattern: lazy.Regexp(`^(?:[^:]*:){3}(?P<name>[^:]*):(?P<value>.+)`), file: pgpassName},
-	{pattern: lazy.Regexp(`^\S+\s+(?P<name>[^\s:]+):(?P<value>.*\S)`), file: lazy.Regexp(`sasl[_-]?pass\w*$`)},
+	{pattern: sieve.Regexp(`[A-Za-z][\w+.-]*://[^/\s:@"']*:(?P<value>[^\s"@]+(?:@[^\s"'@/:,]+)*)@`), isURL: true},
+	{pattern: sieve.Regexp(`\b\w+:(?P<value>[^\s"']+)@(?:tcp|unix)\(`)}, // Go's driver for MySQL
+	{pattern: sieve.Regexp(`(?:^(?P<name>[\w.@-]+):(?:\{[\w.-]+\})?)?(?P<value>` + passwd.HashPattern + `)`)},
+	{pattern: sieve.Regexp(`^(?P<name>[\w.@-]+):\{(?i:PLAIN|CLEAR|CLEARTEXT)\}(?P<value>.+?)(?::\d*:\d*(?::.*)?)?$`)},
+	{pattern: sieve.Regexp(`\b(?:hooks\.slack\.com/services|discord(?:app)?\.com/api/(?P<name>webhooks))/(?P<value>\w+/[\w/-]{20,})`)},
+	{pattern: sieve.Regexp(`(?i)\b(?P<name>authorization)["':\s]+(?:basic|bearer)\s+(?P<value>[\w+/.=~-]{6,})`)},
+	{pattern: sieve.Regexp(`"(?P<name>auth)"\s*:\s*"(?P<value>[\w+/]{12,}=*)"`)}, // Docker
+	{pattern: sieve.Regexp(`^\s*(?P<name>stats)\s+auth\s+[^\s:]+:`)},             // HAProxy
+	{pattern: sieve.Regexp(`^\s*(?:user|machine|default|login)\s.*\bpassword\s+`)},
+	{pattern: sieve.Regexp(`\s>`), line: sieve.Regexp(`^\s*user\s+\S+\s.*\bon\b`)}, // Redis
+	{pattern: sieve.Regexp(`^\s*sentinel\s+(?P<name>auth-pass)\s+\S+\s+`)},
+	{pattern: sieve.Regexp(`^\s*(?:(?:ro|rw|trap|auth)community6?|(?:trap2?|inform)sink\s+\S+|com2sec6?(?:\s+-Cn\s+\S+)?\s+\S+\s+\S+)\s+`)}, // Net-SNMP
+	{pattern: sieve.Regexp(`\s(?:MD5|SHA|AES|DES)[\d-]*\s+`), line: sieve.Regexp(`^\s*createUser\s`)},
+	{pattern: sieve.Regexp(`:\s*(?P<name>PSK|EAP|XAUTH)\s+`), isQuoted: true}, // IPsec
+	{pattern: sieve.Regexp(`\b(?P<name>redis|valkey)-cli\s(?:[^|;&]*?\s)?-a\s+`)},
+	{pattern: sieve.Regexp(`\b(?P<name>mysql|mariadb)[\w-]*\s(?:[^|;&]*?\s)?-p`)},
+	{pattern: sieve.Regexp(`\b(?P<name>sshpass)\s+-p\s*`)},
+	{pattern: sieve.Regexp(`\b(?P<name>curl)\s(?:.*\s)?(?:-u|--user)\s*["']?[^\s:]+:`)},
+	{pattern: sieve.Regexp(`\s-pass(?:in|out|word)?\s+pass:`)}, // OpenSSL
+	{pattern: sieve.Regexp(`\s-pass(?:in|out|word)?\s+["']pass:(?P<value>[^"']+)`)},
+	{pattern: sieve.Regexp(`\b(?P<name>openssl)\s(?:[^|;&]*?\s)?-k\s+`)},
+	{pattern: sieve.Regexp(`\b(?P<name>lftp)\s(?:.*\s)?-u\s*["']?[^\s,]+,`)},
+	{pattern: sieve.Regexp(`\b(?P<name>swaks)\s(?:[^|;&]*?\s)?--?ap\s+`)},
+	{pattern: sieve.Regexp(`\b(?P<name>ldap)(?:search|add|modify|delete|passwd|whoami)\s(?:[^|;&]*?\s)?-w\s*`)},
+	{pattern: sieve.Regexp(`\b(?P<name>ipmitool|mosquitto_[ps]ub)\s(?:[^|;&]*?\s)?-P\s*`)},
+	{pattern: sieve.Regexp(`\b(?P<name>smbclient)\s(?:[^|;&]*?\s)?-U\s*["']?[^\s%]+%`)},
+	{pattern: sieve.Regexp(`\becho\s+["']?(?P<name>[\w.-]+):`), line: sieve.Regexp(`\|\s*(sudo\s+)?chpasswd\b`)},
+	{pattern: sieve.Regexp(`(?i)[;"'](?P<name>pwd)=(?P<value>[^;"']+)`)}, // a connection string
+	{pattern: sieve.Regexp(`\s` + passwordOption + `\s+`)},
+	{pattern: sieve.Regexp(`(?i)\b(?:IDENTIFIED\s+BY|(?:WITH|LOGIN|ENCRYPTED)\s+PASSWORD)\s+`), isQuoted: true},
+	{pattern: sieve.Regexp(`(?:\bmysqli_connect|\bnew\s+\\?(?:mysqli|PDO)|\bDBI->connect)\(\s*` + argument + argument), isQuoted: true},
+	{pattern: sieve.Regexp(`(?:\.|->)(?P<name>auth)\(\s*`), isQuoted: true},
+	{pattern: sieve.Regexp(`^(?:[^:]*:){3}(?P<name>[^:]*):(?P<value>.+)`), file: pgpassName},
+	{pattern: sieve.Regexp(`^\S+\s+(?P<name>[^\s:]+):(?P<value>.*\S)`), file: lazy.Regexp(`sasl[_-]?pass\w*$`)},
 }
 
 // assignmentForms have a password only if their name means one.
 var assignmentForms = []form{
-	{pattern: lazy.Regexp(`\$\{(?P<name>\w+):?[-=](?P<value>[^}]+)\}`)},
-	{pattern: lazy.Regexp(`(?i:define|env|get|fetch|setdefault)\(\s*["'](?P<name>[A-Z][A-Z0-9_]*)["']\s*,\s*`), isQuoted: true},
-	{pattern: lazy.Regexp(`<(?P<name>[A-Za-z_-]+)>(?P<value>[^<\s]+)</`)},
-	{pattern: lazy.Regexp(`^\s*(?:SetEnv\s+|(?:fastcgi|uwsgi|scgi)_param\s+|set\s+\$)(?P<name>\w+)\s+`)},
+	{pattern: sieve.Regexp(`\$\{(?P<name>\w+):?[-=](?P<value>[^}]+)\}`)},
+	{pattern: sieve.Regexp(`(?i:define|env|get|fetch|setdefault)\(\s*["'](?P<name>[A-Z][A-Z0-9_]*)["']\s*,\s*`), isQuoted: true},
+	{pattern: sieve.Regexp(`<(?P<name>[A-Za-z_-]+)>(?P<value>[^<\s]+)</`)},
+	{pattern: sieve.Regexp(`^\s*(?:SetEnv\s+|(?:fastcgi|uwsgi|scgi)_param\s+|set\s+\$)(?P<name>\w+)\s+`)},
 }
 
 var (
@@ -97,12 +99,12 @@ var (
 	stringPrefix     = lazy.Regexp(`^[bru]["']`)
 
 	// soundsSecret is a quick test that every name of a secret passes.
-	soundsSecret = lazy.Regexp(`(?i)pass|pw|secret|token|key|cred|auth|pin|salt|seed|pepper|psk|community`)
+	soundsSecret = sieve.Regexp(`(?i)pass|pw|secret|token|key|cred|auth|pin|salt|seed|pepper|psk|community`)
 	// passwordName matches names that catalog.IsLiteralSecret does not know, such as Redis's requirepass.
-	passwordName = lazy.Regexp(`(?i)(pass(wd|wor[dt]|phrase)?|pw|[a-z]pwd|masterauth|psk|preshared_?key|authtok|snmp_?community)$`)
+	passwordName = sieve.Regexp(`(?i)(pass(wd|wor[dt]|phrase)?|pw|[a-z]pwd|masterauth|psk|preshared_?key|authtok|snmp_?community)$`)
 	// tokenName matches names that mean a secret only if the value is random.
-	tokenName = lazy.Regexp(`(?i)(salt|pepper|auth|(auth|nonce|logged_in|app|encryption|signing)_?key)$`)
-	otherWord = lazy.Regexp(`(?i)((by|com|ask)pass|nopasswd|oldpwd)$`)
+	tokenName = sieve.Regexp(`(?i)(salt|pepper|auth|(auth|nonce|logged_in|app|encryption|signing)_?key)$`)
+	otherWord = sieve.Regexp(`(?i)((by|com|ask)pass|nopasswd|oldpwd)$`)
 
 	// expansion matches the beginning of a value that a program computes, and variable one that is computed only if it reads like a name.
 	expansion = lazy.Regexp("^(\\$[({]|`|\\{\\{|#\\{|<%|%\\(|%env\\(|%\\w$|\\{\\w*\\}$|!(vault|secret|env|ENV)\\b)")
@@ -114,7 +116,7 @@ var (
 )
 
 // ordinary matches the beginning of a directive whose name only sounds like that of a secret.
-var ordinary = lazy.Regexp(`^[\s#;]*(` + strings.Join([]string{
+var ordinary = sieve.Regexp(`^[\s#;]*(` + strings.Join([]string{
 	`(proxy|fastcgi|uwsgi|scgi|grpc|memcached)_pass\w*\s+[^\s=:]`, `ProxyPass\w*\s+[^\s=:]`, // nginx, Apache
 	`password\s+(required|requisite|sufficient|optional|include|substack)\s`, `password\s+\[\w+=`, // PAM
 	`passwd:\s+(files|compat|systemd|sss|ldap)\b`,
@@ -287,8 +289,8 @@ func (l line) isLiteral(p Place) bool {
 
 var (
 	// passwordWord matches a line that speaks of a secret, and blockValue one whose secret is on the following lines.
-	passwordWord = lazy.Regexp(`(?i)pass(word|wd|phrase)|secret|token\b|api.?key`)
-	blockValue   = lazy.Regexp(`^\s*(?:-\s+)?([\w.-]+):\s*[|>][+-]?\s*$`)
+	passwordWord = sieve.Regexp(`(?i)pass(word|wd|phrase)|secret|token\b|api.?key`)
+	blockValue   = sieve.Regexp(`^\s*(?:-\s+)?([\w.-]+):\s*[|>][+-]?\s*$`)
 )
 
 // maxProse is the length above which a line was written by a program, such as a minifier.
