@@ -19,7 +19,7 @@ func TestTestsAdoptThroughAHelper(t *testing.T) {
 	exempt := []string{
 		"app/discover/quiet_test.go", "tools/tests/claims/adopting_test.go",
 		// These write no catalog.
-		"app/adopt/adoption_test.go", "app/adopt/withoutbackup_test.go",
+		"app/adopt/adoption_test.go", "app/adopt/withoutbackup_test.go", "app/discover/index_test.go",
 		// These add single resources to a catalog that they have written themselves.
 		"tools/tests/upgrade/cases_fifth_test.go", "tools/tests/vm/kernel_test.go",
 	}
