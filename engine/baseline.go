@@ -41,7 +41,7 @@ func (e *Engine) updateBaseline(change func(*baseline.Baseline)) error {
 	defer e.lastTexts.forget()
 
 	err := e.baseline.Update(e.machine.Writing().FS, e.StateDir(), func(b *baseline.Baseline) {
-		for id, record := range e.seen().Read(b) {
+		for id, record := range e.seenSince(b) {
 			b.Set(id, record)
 		}
 		change(b)

@@ -28,6 +28,18 @@ func (e *Engine) seen() baseline.Seen {
 	return baseline.Seen{CacheDir: e.store.Cache(), StateDir: e.StateDir()}
 }
 
+// seenSince returns the records of checks that take precedence over those of a baseline. A check of
+// another branch must not hide that the present declaration is the applied one.
+func (e *Engine) seenSince(b *baseline.Baseline) map[string]baseline.Record {
+	records := e.seen().Read(b)
+	maps.DeleteFunc(records, func(id string, seen baseline.Record) bool {
+		present, _ := e.Resource(id)
+		declaration := baseline.DeclarationOf(&present)
+		return seen.Declaration != declaration && b.Records[id].Declaration == declaration
+	})
+	return records
+}
+
 // lastMatched returns a function for host.ReadConfig.LastMatched, which reads the baseline once.
 func (e *Engine) lastMatched() func(id string) drift.Resource {
 	records := sync.OnceValue(func() map[string]baseline.Record {
@@ -195,14 +207,7 @@ type originFinder struct {
 
 func (e *Engine) newOriginFinder(b *baseline.Baseline) *originFinder {
 	f := &originFinder{engine: e, applied: b, records: maps.Clone(b.Records), earlier: map[string]drift.Resource{}}
-	for id, seen := range e.seen().Read(b) {
-		present, _ := e.Resource(id)
-		declaration := baseline.DeclarationOf(&present)
-		// A check of another branch must not hide that the present declaration is the applied one.
-		if seen.Declaration == declaration || b.Records[id].Declaration != declaration {
-			f.records[id] = seen
-		}
-	}
+	maps.Copy(f.records, e.seenSince(b))
 	maps.DeleteFunc(f.records, func(_ string, record baseline.Record) bool { return record.Dropped })
 	for id, record := range f.records {
 		present, _ := e.Resource(id)
