@@ -26,8 +26,9 @@ func AnnouncingWatches(ctx context.Context, tell func(notice string)) context.Co
 func AnnounceUnits(ctx context.Context, names []string) {
 	if n, ok := ctx.Value(noticesKey{}).(*watchNotices); ok && len(names) > 0 {
 		n.units.Do(func() {
-			n.tell(fmt.Sprintf("watching that %s up for %.0f s; this ends sooner if a unit has the field health, or "+
-				"reports readiness with Type=notify", subjectOfStay(names, "unit"), AfterRestart.Proof().Seconds()))
+			const text = "watching that %s up for %.0f s; this ends sooner if a unit has health with http or tcp, " +
+				"or reports readiness with Type=notify"
+			n.tell(fmt.Sprintf(text, subjectOfStay(names, "unit"), AfterRestart.Proof().Seconds()))
 		})
 	}
 }
@@ -36,8 +37,9 @@ func AnnounceUnits(ctx context.Context, names []string) {
 func AnnounceContainers(ctx context.Context, names []string) {
 	if n, ok := ctx.Value(noticesKey{}).(*watchNotices); ok && len(names) > 0 {
 		n.containers.Do(func() {
-			n.tell(fmt.Sprintf("watching that container %s up for %.0f s; this ends sooner if it has a health "+
-				"check with a short interval", subjectOfStay(names, "container"), AfterContainerStart.Proof().Seconds()))
+			const text = "watching that container %s up for %.0f s; this ends sooner if it has a health check " +
+				"with a short interval"
+			n.tell(fmt.Sprintf(text, subjectOfStay(names, "container"), AfterContainerStart.Proof().Seconds()))
 		})
 	}
 }
