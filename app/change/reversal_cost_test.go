@@ -49,7 +49,7 @@ func TestAPruneAndAnUndoAllocateLikeTheirApply(t *testing.T) {
 			if float64(max(pruning, undoing)) > allowed*float64(applying) {
 				report = t.Errorf
 			}
-			report("the apply allocates %d times, the prune %d times, and the undo %d times", applying, pruning, undoing)
+			report("the apply allocates %d times, the prune %d, and the undo %d", applying, pruning, undoing)
 		})
 	}
 }

@@ -185,8 +185,8 @@ type Machine struct {
 	undeployed map[string]string
 }
 
-// Read finds out what is on a host.
-func Read(ctx context.Context, h Host) (*Machine, error) {
+// readPackaged returns a machine that knows its packages and their scripts.
+func readPackaged(h Host) (*Machine, error) {
 	m := &Machine{
 		host:      h.withForeignMounts().withReserved(),
 		installed: readInstallation(h),
@@ -195,7 +195,18 @@ func Read(ctx context.Context, h Host) (*Machine, error) {
 	if err := m.readPackages(); err != nil {
 		return nil, err
 	}
+
 	m.readScripts()
+	return m, nil
+}
+
+// Read finds out what is on a host.
+func Read(ctx context.Context, h Host) (*Machine, error) {
+	m, err := readPackaged(h)
+	if err != nil {
+		return nil, err
+	}
+
 	m.readConfigured()
 	m.readOwnWrites()
 	m.facts = h.Reader().Read(ctx, inventory.Packages, inventory.Accounts, inventory.UnitFiles, inventory.Units, inventory.Ports, inventory.Firewall, inventory.Instances,

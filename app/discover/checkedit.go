@@ -26,15 +26,11 @@ type editedText struct {
 // ReadForEdits returns a machine with only what CheckEdit and DoubtsAbout need: the files of its
 // packages, its accounts and its containers.
 func ReadForEdits(ctx context.Context, h Host) (*Machine, error) {
-	m := &Machine{
-		host:      h.withForeignMounts().withReserved(),
-		installed: readInstallation(h),
-		originals: map[string]original{},
-	}
-	if err := m.readPackages(); err != nil {
+	m, err := readPackaged(h)
+	if err != nil {
 		return nil, err
 	}
-	m.readScripts()
+
 	m.facts = h.Reader().Read(ctx, inventory.Accounts, inventory.Containers)
 	return m, nil
 }

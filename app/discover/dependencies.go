@@ -18,7 +18,9 @@ type packageIndex struct {
 
 func indexPackages(packages map[string]*pkg) packageIndex {
 	in := packageIndex{
-		byName:     slices.SortedFunc(maps.Values(packages), func(a, b *pkg) int { return cmp.Compare(a.Name, b.Name) }),
+		byName: slices.SortedFunc(maps.Values(packages), func(a, b *pkg) int {
+			return cmp.Compare(a.Name, b.Name)
+		}),
 		bySource:   map[string][]*pkg{},
 		dependents: map[string][]*pkg{},
 		needing:    map[string]map[*pkg]bool{},

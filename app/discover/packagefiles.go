@@ -45,7 +45,8 @@ func (p *proposal) packageFiles(ids []string) {
 
 // configures reports whether a file belongs to a package, or to one that came with it, as nginx-common does with nginx.
 func (m *Machine) configures(f *file, p *pkg) bool {
-	if f.of != nil && (f.of == p || m.asked(f.of) == p || f.of.Source == p.Source && !f.of.base && m.reaches(p, f.of.Name)) {
+	if f.of != nil && (f.of == p || m.asked(f.of) == p ||
+		f.of.Source == p.Source && !f.of.base && m.reaches(p, f.of.Name)) {
 		return true
 	}
 	words := strings.FieldsFunc(f.path, func(r rune) bool { return strings.ContainsRune("/._", r) })

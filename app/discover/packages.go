@@ -134,7 +134,9 @@ func (m *Machine) unavailable(name string) bool { return len(m.offered) > 0 && !
 // isSuperseded reports whether apt offers other installed packages of a local package's source. A
 // release upgrade leaves old libraries that way.
 func (m *Machine) isSuperseded(p *pkg) bool {
-	return slices.ContainsFunc(m.bySource[p.Source], func(other *pkg) bool { return other.base || m.offered[other.Name] })
+	return slices.ContainsFunc(m.bySource[p.Source], func(other *pkg) bool {
+		return other.base || m.offered[other.Name]
+	})
 }
 
 // obsoleteDigest returns the original digest of a configuration file that no package ships any
@@ -242,7 +244,9 @@ func (m *Machine) called(word string) *pkg {
 	}
 
 	prefix := word + "-"
-	at, _ := slices.BinarySearchFunc(m.byName, prefix, func(p *pkg, name string) int { return cmp.Compare(p.Name, name) })
+	at, _ := slices.BinarySearchFunc(m.byName, prefix, func(p *pkg, name string) int {
+		return cmp.Compare(p.Name, name)
+	})
 	for ; at < len(m.byName) && strings.HasPrefix(m.byName[at].Name, prefix); at++ {
 		if m.byName[at].isAsked() {
 			return m.byName[at]

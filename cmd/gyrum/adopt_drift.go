@@ -71,7 +71,8 @@ func (p *program) adoptDrift(cmd *cobra.Command, o keeping.Options) error {
 		return err
 	}
 	defer modules.Close()
-	run := &keeping.Run{Options: o, Catalog: p.flags.catalog, Modules: modules, Host: host, Recheck: find, Out: p.out, Style: p.style(),
+	run := &keeping.Run{Options: o, Catalog: p.flags.catalog, Modules: modules, Host: host, Recheck: find,
+		Out: p.out, Style: p.style(),
 		CheckCommand: p.commandLine("check", host), Secrets: keeping.SecretsOfThisHost()}
 	if p.flags.format.value == formatJSON {
 		run.PrintJSON = p.json

@@ -151,8 +151,11 @@ func (w *Writer) keepEntries(e Effect, paths []string, added []unconfirmed.Entry
 func (w *Writer) keepEntry(own files.WriteTree, p string, s files.Stat) unconfirmed.Entry {
 	digest := ""
 	if s.Kind == fsys.KindFile {
-		digest, _ = w.digestOfFound(p, s)                                                                                 // without one, the undo reports the file as lost
-		_ = w.keepContentAs(own, p, s, digest, nil, copyKind{suffix: unconfirmed.PlainSuffix, total: &w.keptUnconfirmed}) // likewise without a copy
+		// Without a digest or a copy, the undo reports the file as lost.
+		digest, _ = w.digestOfFound(p, s)
+		kind := copyKind{suffix: unconfirmed.PlainSuffix, total: &w.keptUnconfirmed}
+		_ = w.keepContentAs(own, p, s, digest, nil, kind)
+
 		w.mu.Lock()
 		w.keepSealed(&change{Effect: Effect{Target: p}, file: &fileChange{content: true}}, unconfirmed.Suffix)
 		w.mu.Unlock()

@@ -47,7 +47,9 @@ func (p *Pruner) observeEarlier(ctx context.Context, earlier []drift.Resource) [
 	for i := range earlier {
 		isEarlier[earlier[i].ID] = true
 	}
-	others := slices.DeleteFunc(slices.Clone(p.Target.Resources), func(r drift.Resource) bool { return isEarlier[r.ID] })
+	others := slices.DeleteFunc(slices.Clone(p.Target.Resources), func(r drift.Resource) bool {
+		return isEarlier[r.ID]
+	})
 	reader := p.NewReader(append(others, earlier...))
 	defer reader.CloseFolders()
 	observer := p.Observer(ctx, reader)

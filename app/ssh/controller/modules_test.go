@@ -14,7 +14,8 @@ import (
 
 func TestOnlyAChangeThatMayFetchGetsTheHelper(t *testing.T) {
 	const url = "https://example.com/tool"
-	download := fmt.Sprintf("- {type: download, path: /etc/tool, url: %q, sha256: %x}\n", url, sha256.Sum256([]byte("v1")))
+	download := fmt.Sprintf("- {type: download, path: /etc/tool, url: %q, sha256: %x}\n",
+		url, sha256.Sum256([]byte("v1")))
 
 	withFleet(t, func(f *fleet) {
 		var offered []string

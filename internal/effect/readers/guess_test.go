@@ -38,7 +38,8 @@ func TestThePackagesAreListedOnceForAllDirectories(t *testing.T) {
 	h := &packageLists{}
 	s := &Survey{host: h}
 
-	units := slices.Concat(s.unitsOfDirectory("/etc/a/x"), s.unitsOfDirectory("/etc/app/x"), s.unitsOfDirectory("/etc/other/x"))
+	units := slices.Concat(s.unitsOfDirectory("/etc/a/x"), s.unitsOfDirectory("/etc/app/x"),
+		s.unitsOfDirectory("/etc/other/x"))
 
 	if !slices.Equal(units, []string{"app.service"}) || h.listings != 1 {
 		t.Errorf("got %q after %d listings", units, h.listings)

@@ -73,7 +73,8 @@ func (s *Survey) loadsOfReaders(ctx context.Context, p string) []dueLoad {
 			}
 		}
 		due := dueLoad{Path: p, Unit: service.Unit, Load: service.LoadOf(p), Worker: service.Worker}
-		isLoaded := service.config.Loads(p) || service.config.Loads(real) || s.host.Owner(p) != nil && s.leadsThrough(ctx, service.config.Loaded, resolved)
+		isLoaded := service.config.Loads(p) || service.config.Loads(real) ||
+			s.host.Owner(p) != nil && s.leadsThrough(ctx, service.config.Loaded, resolved)
 		isInspected := service.Inspection != "" && service.Covers(p)
 		loads := due.Load != services.AtEachUse && (isLoaded || isInspected)
 		if loads {

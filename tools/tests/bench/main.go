@@ -17,12 +17,15 @@ import (
 
 func main() {
 	rounds := flag.Int("rounds", 5, "how often each command runs; the medians are printed")
-	set := flag.String("set", "", "measure only this table: commands, first-run, everyday, growth, or tutorial, whose only peer is ansible")
-	only := flag.String("only", "", "measure only the rows whose \"POLICY: TASK\" or command matches this regular expression")
+	set := flag.String("set", "",
+		"measure only this table: commands, first-run, everyday, growth, or tutorial, whose only peer is ansible")
+	only := flag.String("only", "",
+		"measure only the rows whose \"POLICY: TASK\" or command matches this regular expression")
 	peers := flag.String("peers", "cf-agent,floor", "the tools beside gyrum, of cf-agent, floor, puppet and ansible; the last two are slow")
 	write := flag.Bool("write", false, "replace the measured tables in docs/dev/performance.md; needs an idle machine")
 	binary := flag.String("gyrum", "bin/gyrum", "the program")
-	release := flag.String("release", "", "the gyrum of an earlier release, or its directory; it is measured in the same rounds")
+	release := flag.String("release", "",
+		"the gyrum of an earlier release, or its directory; it is measured in the same rounds")
 	starting := flag.Bool("start", false, "measure how long gyrum takes to start; needs neither root nor a host")
 	seed := flag.Uint64("seed", 1, "for -set commands: selects the generated catalog and host")
 	sizes := flag.String("sizes", "1,10", "for -set commands: one or two sizes, as multiples of a small team's")
