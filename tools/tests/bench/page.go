@@ -86,7 +86,7 @@ func (b *bench) table(t table) string {
 // conditions returns the sentence below a table that describes the machine.
 func conditions(h *realhost.Host, rounds int) string {
 	return fmt.Sprintf("Medians of %d runs on %d cores (%s), Debian %s, at a load average of %s.\n",
-		rounds, runtime.NumCPU(), h.Shell("lscpu | sed -n 's/^Model name: *//p'"),
+		rounds, runtime.NumCPU(), h.Shell("lscpu | sed -n 's/ Processor//; s/^Model name: *//p'"),
 		h.Shell("cut -d. -f1 /etc/debian_version"), h.Shell("cut -d' ' -f1 /proc/loadavg"))
 }
 

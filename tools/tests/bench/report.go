@@ -11,7 +11,7 @@ import (
 const growthLimit = 12
 
 // publishedRows is the length of the table in the documentation.
-const publishedRows = 12
+const publishedRows = 6
 
 func cpuSeconds(f figure) float64  { return f.Computing.Seconds() }
 func wallSeconds(f figure) float64 { return f.Wall.Seconds() }
