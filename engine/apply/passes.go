@@ -54,7 +54,8 @@ func (r *run) passes(p *plan.Plan) (last *plan.Plan, err error) {
 		last = next
 		remaining := r.remaining(next, number+1)
 		isDone := len(remaining) == 0 || len(r.begun) == begun || r.Fingerprint(remaining) == r.Fingerprint(todo)
-		if !r.AutoConfirm && r.Stage == nil || err != nil || r.broken != nil || isDone {
+		mayRepeat := r.AutoConfirm || r.Stage != nil
+		if !mayRepeat || err != nil || r.broken != nil || isDone {
 			return last, err
 		}
 		if r.stop.Err() != nil {

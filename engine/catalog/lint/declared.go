@@ -63,7 +63,8 @@ func newRole(record *catalog.RoleRecord, resources []*drift.Resource) *role {
 			if !d.traits.OwnsA(drift.Unit) && len(d.inputs.ids) == 0 {
 				continue
 			}
-			if file.Path == d.UnitFile || file.definition != nil && slices.Contains(d.definitions(), *file.definition) {
+			definesUnit := file.definition != nil && slices.Contains(d.definitions(), *file.definition)
+			if file.Path == d.UnitFile || definesUnit {
 				for _, m := range named {
 					d.environmentFiles = append(d.environmentFiles, path.Clean(m[1]))
 				}

@@ -32,7 +32,8 @@ func (h *hosts) notePackages(plan *catalog.HostPlan) {
 		isInstalled := kind == drift.Package && res.Text("state") != "absent"
 		key := res.Role + " " + name
 		first, isWarned := h.firstHost[key]
-		if !isInstalled || isWarned && first <= plan.Host {
+		hasEarlierWarning := isWarned && first <= plan.Host
+		if !isInstalled || hasEarlierWarning {
 			continue
 		}
 

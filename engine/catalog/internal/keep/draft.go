@@ -57,7 +57,10 @@ func (k *keeper) newDraft(plan *Rendering, files map[string][]byte) *draft {
 // renders reports whether the draft declares exactly what an edit describes.
 func (d *draft) renders(edit manualedit.Edit) bool {
 	declared := d.declared[edit.Resource]
-	if declared == nil || edit.Content != nil && !hasContent(declared, *edit.Content) {
+	if declared == nil {
+		return false
+	}
+	if edit.Content != nil && !hasContent(declared, *edit.Content) {
 		return false
 	}
 	record := document.FromJSON(declared.Declared)
