@@ -2,6 +2,7 @@ package host_test
 
 import (
 	"strings"
+	"sync"
 	"testing"
 
 	"gyrum.ai/engine/host"
@@ -62,7 +63,11 @@ func TestAnUndoGetsContentAndOwnerOfOneFile(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		var exchanging sync.Mutex // gyrum reads on several goroutines
 		exchange := func() {
+			exchanging.Lock()
+			defer exchanging.Unlock()
+
 			if moments.IntN(2) == 0 {
 				_, _, _ = team.Rename("f", "x"), team.Rename("private", "f"), team.Rename("x", "private")
 			}
