@@ -16,10 +16,9 @@ func (r *Reader) JudgeSSH(ctx context.Context, actions map[string]drift.Verb) ss
 	return r.sshd.Judge(ctx, actions)
 }
 
-// AffectsLogin reports whether a resource has one of the names that are known to matter for a user's login by SSH.
-// Many other changes lock a user out too, so this is only a guess for the time in which the effect of a change cannot be observed yet.
-func (r *Reader) AffectsLogin(ctx context.Context, res *drift.Resource, user string) bool {
-	return r.sshd.AffectsLogin(ctx, res, user)
+// AffectsLogin returns a test for the resources of one plan. See sshd.Server.AffectsLogin.
+func (r *Reader) AffectsLogin(ctx context.Context, user string) func(*drift.Resource) bool {
+	return r.sshd.AffectsLogin(ctx, user)
 }
 
 // LoginAfterReboot returns why nobody could log in by SSH after a reboot, or "" if no reason is

@@ -50,9 +50,9 @@ func (h Host) AffectsLogin(ctx context.Context, plan *drift.Report, user string)
 	if h.IsTape || len(actions) == 0 {
 		return nil
 	}
-	changesBoot := h.Reader.ChangesBootFirewall(ctx)
+	changesBoot, affectsLogin := h.Reader.ChangesBootFirewall(ctx), h.Reader.AffectsLogin(ctx, user)
 	for i := range h.Resources {
-		if res := &h.Resources[i]; actions[res.ID] != "" && (changesBoot(res) || h.Reader.AffectsLogin(ctx, res, user)) {
+		if res := &h.Resources[i]; actions[res.ID] != "" && (changesBoot(res) || affectsLogin(res)) {
 			ids = append(ids, res.ID)
 		}
 	}
