@@ -3,6 +3,7 @@ package plan
 import (
 	"cmp"
 	"encoding/json"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -21,8 +22,8 @@ type Changes struct {
 	byPath map[string][]*Step
 	// byDefinition has the steps that write a part of a unit's definition, by the name that the part is for.
 	byDefinition map[unitfile.Definition][]*Step
-	// emptied has the steps that remove what is in a directory.
-	emptied []*Step
+	// emptied has the steps that remove what is in a directory, by its path.
+	emptied map[string][]*Step
 	// trees has the directories whose contents may get another owner.
 	trees []string
 	// mounts has the paths at which a file system comes or goes.
@@ -53,7 +54,7 @@ func ChangesOf(steps []*Step) *Changes {
 func (c *Changes) Add(s *Step) {
 	if c.byID == nil {
 		c.byID, c.byPath, c.byDefinition, c.touched = map[string]*Step{}, map[string][]*Step{}, map[unitfile.Definition][]*Step{}, map[string]bool{}
-		c.accounts = map[string]bool{}
+		c.accounts, c.emptied = map[string]bool{}, map[string][]*Step{}
 	}
 	f := s.footprint
 	c.wide = c.wide || f.wide
@@ -88,7 +89,7 @@ func (c *Changes) Add(s *Step) {
 		c.links = append(c.links, f.path)
 	}
 	if f.kind == drift.Directory && s.Decision.Verb != drift.Chmod && s.Decision.Verb != drift.Chown {
-		c.emptied = append(c.emptied, s)
+		c.emptied[f.path] = append(c.emptied[f.path], s)
 	}
 	if f.path != "" {
 		c.byPath[f.path] = append(c.byPath[f.path], s)
@@ -143,9 +144,11 @@ func (c *Changes) inputsOf(s *Step) []input {
 			for _, by := range c.byPath[p] {
 				add(name, by)
 			}
-			for _, by := range c.emptied {
-				if by.removes(p) {
-					add(name, by)
+			for dir := path.Dir(p); dir != path.Dir(dir); dir = path.Dir(dir) {
+				for _, by := range c.emptied[dir] {
+					if by.removes(p) {
+						add(name, by)
+					}
 				}
 			}
 		}

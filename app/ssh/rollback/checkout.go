@@ -22,7 +22,7 @@ type Checkout struct {
 	history       func() *catalog.History
 	// commits and plans have nil for what cannot be read.
 	commits  map[string]*engine.Catalog
-	plans    map[hostAt]*catalog.HostPlan
+	plans    map[hostAt]map[string]*drift.Resource
 	cleanups []func()
 }
 
@@ -30,7 +30,8 @@ type hostAt struct{ host, commit string }
 
 // Open returns the checkout of the catalog in a directory. cacheDir is that of the plugins.
 func Open(dir, cacheDir string) *Checkout {
-	return &Checkout{dir: dir, cacheDir: cacheDir, commits: map[string]*engine.Catalog{}, plans: map[hostAt]*catalog.HostPlan{},
+	return &Checkout{dir: dir, cacheDir: cacheDir, commits: map[string]*engine.Catalog{},
+		plans:   map[hostAt]map[string]*drift.Resource{},
 		history: sync.OnceValue(func() *catalog.History { return catalog.HistoryOf(dir) })}
 }
 
@@ -68,27 +69,35 @@ func (c *Checkout) version(commit, host, id string) catalog.Version {
 	}
 	key := hostAt{host: host, commit: commit}
 	if _, isRead := c.plans[key]; !isRead && c.commits[commit] != nil {
-		c.plans[key], _ = c.commits[commit].Host(host)
+		plan, _ := c.commits[commit].Host(host)
+		c.plans[key] = resourcesOf(plan)
 	}
-	plan := c.plans[key]
-	if plan == nil {
+
+	declared := c.plans[key]
+	if declared == nil {
 		return catalog.Version{}
 	}
-	return catalog.Version{ID: declarationIn(plan, id), Lines: linesOf(resourceIn(plan, id))}
+	return catalog.Version{ID: declarationOf(declared[id]), Lines: linesOf(declared[id])}
 }
 
-func resourceIn(plan *catalog.HostPlan, id string) *drift.Resource {
-	if i := slices.IndexFunc(plan.Resources, func(r drift.Resource) bool { return r.ID == id }); i >= 0 {
-		return &plan.Resources[i]
+// resourcesOf returns the resources of a plan by their ids, or nil if there is no plan.
+func resourcesOf(plan *catalog.HostPlan) map[string]*drift.Resource {
+	if plan == nil {
+		return nil
 	}
-	return nil
+
+	byID := make(map[string]*drift.Resource, len(plan.Resources))
+	for i := range slices.Backward(plan.Resources) { // the first with an id counts
+		byID[plan.Resources[i].ID] = &plan.Resources[i]
+	}
+	return byID
 }
 
-func declarationIn(plan *catalog.HostPlan, id string) string {
-	if r := resourceIn(plan, id); r != nil {
-		return ledger.Declaration(r.Declared, r.Ciphertexts)
+func declarationOf(r *drift.Resource) string {
+	if r == nil {
+		return ledger.Undeclared
 	}
-	return ledger.Undeclared
+	return ledger.Declaration(r.Declared, r.Ciphertexts)
 }
 
 // linesOf counts the lines of a resource's fields and of its content. It returns nil if it cannot read them.

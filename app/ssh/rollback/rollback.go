@@ -47,8 +47,9 @@ func cloneOf(dir string) string {
 // Losses judges those resources of a host that are affected. plan is what the checkout declares for the host now.
 func (c *Checkout) Losses(plan *catalog.HostPlan, sources map[string]ledger.Source, isAffected func(id string, isDeclared bool) bool) []Loss {
 	var losses []Loss
+	declared := resourcesOf(plan)
 	for _, id := range slices.Sorted(maps.Keys(sources)) {
-		source, now := sources[id], declarationIn(plan, id)
+		source, now := sources[id], declarationOf(declared[id])
 		isOfOtherCatalog := source.Catalog != "" && plan.CatalogID() != "" && source.Catalog != plan.CatalogID() // it has other commits
 		if isOfOtherCatalog || now == source.Declaration || !isAffected(id, now != ledger.Undeclared) {
 			continue
@@ -80,25 +81,43 @@ func (c *Checkout) Includes(run *catalog.Ancestry) bool {
 
 // ChangedBy returns the argument of Losses for a plan. changes has the resources that the plan acts on.
 func ChangedBy(items []drift.Item, changes map[string]string) func(id string, isDeclared bool) bool {
+	isChanged := map[string]bool{}
+	var sweeping []func(id string) bool
+	for _, it := range items {
+		if changes[it.Resource.ID] == "" || ledger.IsRestart(it) {
+			continue
+		}
+
+		isChanged[it.Resource.ID], isChanged[it.Pruned] = true, true
+		if sweeps := sweeperOf(it); sweeps != nil {
+			sweeping = append(sweeping, sweeps)
+		}
+	}
+
 	return func(id string, isDeclared bool) bool {
-		return slices.ContainsFunc(items, func(it drift.Item) bool {
-			isChanged := changes[it.Resource.ID] != "" && !ledger.IsRestart(it)
-			return isChanged && (it.Resource.ID == id || it.Pruned == id || !isDeclared && sweeps(it, id))
-		})
+		isSwept := func(sweeps func(string) bool) bool { return sweeps(id) }
+		return isChanged[id] || !isDeclared && slices.ContainsFunc(sweeping, isSwept)
 	}
 }
 
-// sweeps reports whether an item with only_declared removes a resource that the catalog lacks.
-func sweeps(it drift.Item, id string) bool {
+// sweeperOf returns a test of whether an item with only_declared removes a resource that the
+// catalog lacks. It is nil for any other item.
+func sweeperOf(it drift.Item) func(id string) bool {
 	declared := canonical.Members(it.Declared)
 	isExclusive := string(declared.Get("only_declared")) != "false"
-	switch it.Resource.Type {
-	case "ufw_rule":
-		return isExclusive && declared.Get("policy") != nil && strings.HasPrefix(id, "ufw_rule:")
-	case "postgres_grant": // the ID of one for all tables ends in ".tables", and that of one for a single table in ".table:NAME"
-		return isExclusive && strings.HasPrefix(id, strings.TrimSuffix(it.Resource.ID, "s")+":")
-	}
-	_, name, _ := strings.Cut(id, ":")
 	dir, isDirectory := strings.CutPrefix(it.Resource.ID, "directory:")
-	return isDirectory && it.Reason.Code == "undeclared" && subpath.Below(name, dir)
+
+	switch {
+	case it.Resource.Type == "ufw_rule" && isExclusive && declared.Get("policy") != nil:
+		return func(id string) bool { return strings.HasPrefix(id, "ufw_rule:") }
+	case it.Resource.Type == "postgres_grant" && isExclusive:
+		// The ID of one for all tables ends in ".tables", and that of one for a table in ".table:NAME".
+		return func(id string) bool { return strings.HasPrefix(id, strings.TrimSuffix(it.Resource.ID, "s")+":") }
+	case isDirectory && it.Reason.Code == "undeclared":
+		return func(id string) bool {
+			_, name, _ := strings.Cut(id, ":")
+			return subpath.Below(name, dir)
+		}
+	}
+	return nil
 }

@@ -474,7 +474,7 @@ func TestPruningTakesBackTheDroppedResource(t *testing.T) {
 func TestOnlyAFirewallPolicyRemovesOtherRules(t *testing.T) {
 	for _, declared := range []string{`{"name":"default","port":22}`, `{"name":"default","only_declared":false,"policy":"deny"}`} {
 		it := drift.Item{Resource: drift.ResourceRef{Type: "ufw_rule", ID: "ufw_rule:default"}, Declared: []byte(declared)}
-		if sweeps(it, "ufw_rule:https") {
+		if sweeperOf(it) != nil {
 			t.Errorf("%s counts as removing another rule", declared)
 		}
 	}

@@ -168,13 +168,13 @@ func (w *team) change(dir, command, want string) {
 func (w *team) plan(plan *catalog.HostPlan, isCleanup bool) (items []drift.Item, changes map[string]string) {
 	changes = map[string]string{}
 	for _, r := range plan.Resources {
-		if declaration := declarationIn(plan, r.ID); !isCleanup && w.host[r.ID] != declaration {
+		if declaration := declarationOf(resourcesOf(plan)[r.ID]); !isCleanup && w.host[r.ID] != declaration {
 			items = append(items, drift.Item{Role: r.Role, Resource: drift.ResourceRef{ID: r.ID}, Declared: r.Declared})
 			changes[r.ID] = declaration
 		}
 	}
 	for id := range w.host {
-		if isCleanup && resourceIn(plan, id) == nil {
+		if isCleanup && resourcesOf(plan)[id] == nil {
 			items = append(items, drift.Item{Role: "cleanup-resources", Resource: drift.ResourceRef{ID: id}})
 			changes[id] = ledger.Undeclared
 		}
@@ -218,7 +218,7 @@ func (w *team) record(start journal.Start, plan *catalog.HostPlan, items []drift
 	w.must(run.Plan(journal.Plan{Items: items}))
 	for i, it := range items {
 		intent := journal.Intent{Item: i, Resource: it.Resource.ID}
-		if r := resourceIn(plan, it.Resource.ID); r != nil {
+		if r := resourcesOf(plan)[it.Resource.ID]; r != nil {
 			intent.Ciphertexts = r.Ciphertexts
 		}
 		w.must(run.Intents(intent))
