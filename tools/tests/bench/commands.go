@@ -122,6 +122,9 @@ var localCommands = []command{
 	{run: "gyrum apply --auto-confirm", note: "all files new",
 		host: "start_with_files_only", verify: "has first $FILES"},
 	{run: "gyrum apply --auto-confirm", note: "all files pruned", against: "apply: all files new",
+		host: "start_with_files_only; drop_other_hosts; apply; delete_files", verify: "has first 0"},
+	// A prune first validates the whole catalog.
+	{run: "gyrum apply --auto-confirm", note: "all files pruned, beside all hosts", against: "apply: all files new",
 		host: "start_with_files_only; apply; delete_files", verify: "has first 0"},
 	{run: "gyrum undo last --auto-confirm", note: "all files new", against: "apply: all files new",
 		host: "start_with_files_only; apply", verify: "has first 0"},

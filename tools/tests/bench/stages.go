@@ -31,6 +31,7 @@ add_file() { echo '  - {type: file, path: /etc/many/new, content: "edition = sec
 change_files() { grep -rl 'edition = first' host-roles | xargs sed -i 's/edition = first/edition = second/'; }
 delete_files() { sed -i '/^  - type: file/,$d' host-roles/many.yaml; }
 drop_role() { sed -i 's/, many]/]/' hosts/h0.yaml; }
+drop_other_hosts() { git rm -qr hosts host-roles ':!hosts/h0.yaml' ':!host-roles/many*'; }
 empty_catalog() { git rm -qr hosts host-roles secrets recipients; }
 
 # These change the host.
@@ -38,6 +39,7 @@ edit_files() { find /etc/many -type f | sort | sed -n '0~10p' | xargs sed -i 's/
 start_with_files_only() {
 	printf 'name: h0\nroles: [many]\n' >hosts/h0.yaml
 	find /var/lib/gyrum /etc/many -mindepth 1 -delete
+	rm -rf /var/cache/gyrum/traces-* # a first apply has no cached results
 }
 outdate_package() { dpkg -i /srv/repo/with-conf_1.0_all.deb; }
 
