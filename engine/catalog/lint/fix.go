@@ -130,12 +130,12 @@ func (l *linter) fix(root *os.Root, name string, todo faults) (changed string, e
 	if tree.Stem(name) == tree.Stem(tree.CatalogFile) && len(todo.unlisted) > 0 {
 		fixed, _ = AddRoles(fixed, todo.unlisted)
 	}
-	if todo.reported[fault{name, RuleVersion}] && todo.versions[name] > 0 {
-		fixed = withVersion(fixed, todo.versions[name])
-	}
 	hasWords := todo.reported[fault{name, RuleAmbiguous}] || !bytes.Equal(fixed, raw) // a fix can bring a new one
 	if tree.IsYAML(name) && hasWords && !todo.undecided[name] {
 		fixed = quoteWords(fixed, l.catalog.SpellingOf(name, fixed))
+	}
+	if todo.reported[fault{name, RuleVersion}] && todo.versions[name] > 0 {
+		fixed = withVersion(fixed, todo.versions[name])
 	}
 	if todo.reported[fault{name, RuleMode}] {
 		mode &^= 0o113
