@@ -22,6 +22,7 @@ import (
 type visitor func(h *tar.Header, content io.Reader) error
 
 // walk visits the members in their order. It recognizes the format by content, because a URL need not have an extension.
+// The xz reader does not support BCJ filters.
 func (a *Archive) walk(visit visitor) error {
 	stream, err := decompress(bufio.NewReaderSize(io.NewSectionReader(a.source, 0, a.source.Size()), 64<<10))
 	if err != nil {

@@ -100,6 +100,7 @@ func translateGlob(re *strings.Builder, glob []rune) bool {
 }
 
 // ignores reports whether the commit's .gitignore files cover a path or a directory above it.
+// Only committed files count, so .git/info/exclude and global ignore files have no effect.
 func (t *tree) ignores(name string, isDirectory bool) bool {
 	if parent := path.Dir(name); parent != "." && t.ignores(parent, true) {
 		return true

@@ -1,4 +1,6 @@
 // Package cron has the conditions under which Debian's cron runs a job. It does no I/O.
+//
+// Of the PAM modules that can refuse a job, it evaluates only pam_unix.
 package cron
 
 import (

@@ -168,6 +168,8 @@ func daemon(h Host) (pid int, started int64) {
 }
 
 // lastChangeGaveIDs reports whether the backup that the account tools keep of /etc/passwd lacks a user, or has other ids for it.
+// The backup has only the previous version, so a change is missed if another account has changed
+// since. cron then needs a restart by hand.
 func lastChangeGaveIDs(h Host, user string, entry Account) bool {
 	backup, err := h.ReadSettings(passwd.UsersFile + "-")
 	if err != nil || len(backup) == 0 {
