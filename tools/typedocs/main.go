@@ -1,6 +1,6 @@
 // Command typedocs writes the table of fields on each page in docs/types, from the type's definition. It also writes the
-// list of all types, the table of the fields that several types share, and the first version of a new type's page.
-// All other text in docs/types is written by hand.
+// list of all types, the tables of the fields and the forms of values that several types share, and the first version
+// of a new type's page. All other text in docs/types is written by hand.
 //
 //	go run ./tools/typedocs
 //
@@ -25,7 +25,7 @@ import (
 )
 
 const (
-	begin = "<!-- The tables are written by go run ./tools/typedocs; change the definition or the cases. -->\n"
+	begin = "<!-- Generated from the definitions by tools/typedocs. -->\n"
 	end   = "<!-- end of the tables -->\n"
 )
 
@@ -52,7 +52,7 @@ func pages(root string) (map[string][]byte, error) {
 	const name = "docs/types/README.md"
 	text, err := os.ReadFile(filepath.Join(root, name))
 	if err == nil {
-		out[name], err = place(string(text), list+commonFieldsTable()+"\n")
+		out[name], err = place(string(text), list+commonFieldsTable()+formsTable()+"\n")
 	}
 	return out, err
 }
@@ -140,9 +140,9 @@ func fieldsTable(doc catalog.RecordDoc) string {
 }
 
 func writeFields(b *strings.Builder, fields []catalog.FieldDoc) {
-	b.WriteString("| field | meaning | accepted values | default |\n|---|---|---|---|\n")
+	b.WriteString("| field | meaning | [form](README.md#forms-of-values) | default |\n|---|---|---|---|\n")
 	for _, f := range fields {
-		fmt.Fprintf(b, "| `%s` | %s | %s | %s |\n", f.Name, cell(f.Doc), cell(kinds(f)), fallback(f))
+		fmt.Fprintf(b, "| `%s` | %s | %s | %s |\n", f.Name, cell(f.Doc), cell(formOf(f)), fallback(f))
 	}
 }
 
@@ -152,22 +152,6 @@ var idForm = regexp.MustCompile(`\w+:<\S*>`)
 func idForms(id catalog.FieldDoc) string {
 	forms, _, _ := strings.Cut(id.Doc, "; optional")
 	return idForm.ReplaceAllString(forms, "`$0`")
-}
-
-// kinds returns a text that describes the values that a field accepts.
-func kinds(f catalog.FieldDoc) string {
-	said := strings.Join(f.Kinds, " or ")
-	switch {
-	case len(f.Values) > 0:
-		said = strings.Join(f.Values, ", ")
-	case f.Allowed != "":
-		if said == "a list" && !strings.Contains(f.Allowed, "list") {
-			said += "; each item is " + f.Allowed
-		} else {
-			said = f.Allowed
-		}
-	}
-	return said
 }
 
 func fallback(f catalog.FieldDoc) string {

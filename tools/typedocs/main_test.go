@@ -3,9 +3,11 @@ package main
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
+	"gyrum.ai/engine/catalog"
 	"gyrum.ai/tools/internal/generated"
 )
 
@@ -76,6 +78,49 @@ func TestAPageListsOnlyTheFieldsOfItsOwn(t *testing.T) {
 		got := strings.Contains(string(all["docs/types/"+c.page+".md"]), c.text)
 		if got != c.want {
 			t.Errorf("%s.md has %q: %v, want %v", c.page, c.text, got, c.want)
+		}
+	}
+}
+
+// allFields returns the fields of all types, by names such as file.mode.
+func allFields() map[string]catalog.FieldDoc {
+	fields := map[string]catalog.FieldDoc{}
+	for _, doc := range catalog.DescribeTypes() {
+		for _, f := range doc.Fields {
+			fields[doc.Name+"."+f.Name] = f
+		}
+	}
+	return fields
+}
+
+func TestARowNamesASharedFormAndSpellsOutAnyOther(t *testing.T) {
+	fields := allFields()
+	for name, want := range map[string]string{
+		"file.once":          "boolean",
+		"file.path":          "path",
+		"file.mode":          "mode",
+		"user.uid":           "integer",
+		"user.groups":        "list of names",
+		"file.state":         "present, absent",
+		"alternative.choice": "an absolute path such as /usr/bin/vim.basic, or auto",
+		"apt_source.suites":  "list",
+		"package.version":    "present, or an exact Debian version",
+	} {
+		if got := formOf(fields[name]); got != want {
+			t.Errorf("%s has the form %q, want %q", name, got, want)
+		}
+	}
+}
+
+// A form that matches no field shows that the wording of a definition has changed.
+func TestEveryFormIsUsed(t *testing.T) {
+	var used []string
+	for _, f := range allFields() {
+		used = append(used, formOf(f))
+	}
+	for _, form := range forms {
+		if !slices.Contains(used, form.name) && !slices.Contains(used, form.list()) {
+			t.Errorf("no field has the form %s", form.name)
 		}
 	}
 }
