@@ -38,6 +38,8 @@ func (o *Options) orderRemovals(ordered []*Step) []*Step {
 }
 
 // successorsOf returns the new units and projects of an old one's role, or else those of all roles.
+// If the old one's role has a new unit, a real successor in an earlier role therefore starts before
+// the old one stops, and its restarts while the port is in use can fail the apply.
 func (o *Options) successorsOf(old *Step, steps []*Step) []*Step {
 	var all, ofRole []*Step
 	for _, s := range steps {
@@ -119,6 +121,8 @@ func (o *Options) awaitLoaders(stop *Step, steps []*Step) []*Step {
 // awaitSuccessors ties the stop of a running unit to the new ones. Their failure ends the apply only
 // if all can then work as before, also after a boot. Otherwise the later steps may keep a site up.
 // A new unit of another role never ends it, because it may have nothing to do with the old one.
+// An early end can separate changes that belong together, such as a database's new password and the
+// application's file with it, and the successor then gets no second start.
 func (o *Options) awaitSuccessors(s *Step, successors, steps []*Step) {
 	old := drift.Item{Declared: o.LastDeclared[s.Resource.ID], ChangedInputs: s.changedInputs}
 	var ofRunning []string // the services that the plan restarts or reloads, and their inputs

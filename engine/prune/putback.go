@@ -138,6 +138,8 @@ func (p *Pruner) awaitListener(ctx context.Context, it drift.Item, old switched)
 }
 
 // returningServices returns the names of the pruned units and projects that are to return, by id.
+// A unit returns with the files and the data as the apply has left them, and its probe is not run.
+// One that has stopped only because it is PartOf= a pruned unit stays down.
 func (p *Pruner) returningServices(result *apply.Result) map[string]string {
 	names := map[string]string{}
 	listeners := p.sockets().Listeners()
