@@ -12,10 +12,14 @@ import (
 var block = regexp.MustCompile("(?ms)^```([a-z]+)(?: (\\S+))?\n(.*?)^```$")
 
 // TestOneRoleManyHosts does every step of docs/values.md and of docs/reference/cue.md, which continues it: it writes the files and
-// runs the commands. Each command must print what stands below it.
+// runs the commands. Each command must print what stands below it. The files in testdata/values have the same form.
+// They prepare the catalog, and check what the pages say only in prose.
 func TestOneRoleManyHosts(t *testing.T) {
 	pages := ""
-	for _, name := range []string{"docs/values.md", "docs/reference/cue.md"} {
+	const own = "tools/tests/catalogs/testdata/values/"
+	for _, name := range []string{
+		own + "before.txt", "docs/values.md", own + "after-values.txt", "docs/reference/cue.md", own + "after-cue.txt",
+	} {
 		raw, err := os.ReadFile(filepath.Join(repository(t), name))
 		if err != nil {
 			t.Fatal(err)
