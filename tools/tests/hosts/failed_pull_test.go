@@ -4,21 +4,20 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"strings"
 	"testing"
 
 	"gyrum.ai/tools/tests/realhost"
 )
 
-// pullUnit matches the resources with which the guide lets a host pull its catalog.
+// pullUnit matches the resources with which the example lets a host pull its catalog.
 var pullUnit = regexp.MustCompile(
-	`(?s)  - type: file\n    path: /etc/systemd/system/follow-catalog.service\n.*?\nEND\n`)
+	`(?s)  - type: file\n    path: /etc/systemd/system/follow-catalog.service\n.*`)
 
 // TestStatusShowsAFailedPull breaks and repairs the pull of docs/fleet-with-git.md.
 func TestStatusShowsAFailedPull(t *testing.T) {
 	realhost.OneRelease(t)
 	t.Parallel()
-	guide, err := os.ReadFile(filepath.Join(repository(), "docs/fleet-with-git.md"))
+	role, err := os.ReadFile(filepath.Join(repository(), "examples/pull/host.yaml"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -27,7 +26,7 @@ func TestStatusShowsAFailedPull(t *testing.T) {
 	recipe.Installed = []string{"git"}
 	m := bareWith(t, &recipe, ownCache(t),
 		realhost.Bind{Outside: filepath.Join(repository(), "packaging"), Inside: "/p"})
-	pull := strings.TrimSuffix(pullUnit.FindString(string(guide)), "END\n")
+	pull := pullUnit.FindString(string(role))
 	m.put("host-roles/t.yaml", "role: t\nversion: 1\nresources:\n"+pull+`
   - {type: systemd_unit, name: watch.timer, state: started}
   - {type: systemd_unit, name: retired.timer, state: stopped}

@@ -20,6 +20,33 @@ const guide = "docs/fleet-with-git.md"
 // blocks matches the commands of the page: sh for the author's machine, console for a host.
 var blocks = regexp.MustCompile("(?s)```(sh|console)\n(.*?)```")
 
+// moreHosts repeats the guide's bootstrap for 49 further hosts.
+const moreHosts = `cd catalog
+for n in $(seq 2 50); do
+  printf 'name: web-%s\nroles: [hello]\n' "$n" >"hosts/web-$n.yaml"
+  gyrum bootstrap --cloud-init "web-$n" --catalog https://hosts:TOKEN@git.example.org/catalog.git \
+    --repository http://packages.example.org/gyrum --key host-roles/host/files/gyrum.asc >"../web-$n.user-data"
+done
+gyrum lint
+git add .
+git commit -q -m "Fifty hosts"
+git push -q https://git.example.org/catalog.git main
+`
+
+// editHello is the edit of a role that the guide leaves to its reader.
+const editHello = `cd catalog
+cat >host-roles/hello.yaml <<'END'
+role: hello
+version: 2
+description: A first file on all hosts.
+resources:
+  - type: file
+    path: /etc/motd
+    content: |
+      This host follows a catalog.
+END
+`
+
 // fleet is a host that follows a catalog, and the author of that catalog.
 type fleet struct {
 	*realhost.Host
@@ -35,7 +62,7 @@ func TestGuideToAFleet(t *testing.T) {
 	realhost.OneRelease(t)
 	t.Parallel()
 	f := newFleet(t)
-	f.author("cat >host-roles/host.yaml", "gyrum bootstrap --cloud-init web-1")
+	f.author("cp ../host.yaml", "gyrum bootstrap --cloud-init web-1")
 	f.cloudInit("web-1.user-data")
 	f.Shell("test -e /etc/gyrum/install") // booting has not waited for it
 	f.await("pgrep -x dpkg || test -e /usr/bin/gyrum")
@@ -53,7 +80,9 @@ func TestGuideToAFleet(t *testing.T) {
 
 	// From now on the host does without the unit.
 	f.Shell("systemctl disable -q --now gyrum-bootstrap; rm /usr/lib/systemd/system/gyrum-bootstrap.service; systemctl daemon-reload")
-	f.author("seq 2 50", "gyrum diff-catalog")
+	f.run(moreHosts)
+	f.run(editHello)
+	f.author("gyrum diff-catalog")
 	if users, _ := filepath.Glob(filepath.Join(f.dir, "*.user-data")); len(users) != 50 {
 		t.Errorf("%d hosts have user-data", len(users))
 	}
@@ -97,6 +126,13 @@ func newFleet(t *testing.T) *fleet {
 	f.run("git init -q --bare -b main catalog.git")
 	public := newKeyring(t).publish(t, filepath.Join(work, "dist"), filepath.Join(f.dir, "apt"))
 	if err := os.WriteFile(filepath.Join(f.dir, "gyrum.asc"), []byte(public), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	role, err := os.ReadFile(filepath.Join(repository, "examples/pull/host.yaml"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(filepath.Join(f.dir, "host.yaml"), role, 0o644); err != nil {
 		t.Fatal(err)
 	}
 	recipe := realhost.WithArchive() // it has git and cloud-init
