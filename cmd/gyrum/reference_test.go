@@ -6,7 +6,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
@@ -69,26 +68,24 @@ func cell(s string) string { return strings.ReplaceAll(s, "|", `\|`) }
 func manifestsPage(t *testing.T) string {
 	var b strings.Builder
 	b.WriteString(generated + "# Manifest reference\n\nThis page lists the fields of the files in a [catalog](../how-it-works.md#the-catalog). " +
-		"A field is optional unless it is marked as required. Run `gyrum lint` after an edit. `gyrum explain R7` describes a rule such as R7. " +
-		"The fields of resources are on [the page of each type](../types/README.md), and `gyrum explain TYPE` prints them too.\n")
+		"`gyrum explain host.name` also prints the values that a field accepts, and the [JSON schemas](../../schemas) describe the " +
+		"nested fields. The fields of resources are on [the page of each type](../types/README.md).\n")
 	section := func(r catalog.RecordDoc) {
 		title := r.Name
 		if r.File != "" {
 			title = r.Name + ": `" + r.File + "`"
 		}
-		fmt.Fprintf(&b, "\n## %s\n\n%s\n\n| field | required or default | accepted values | meaning |\n|---|---|---|---|\n", title, r.Doc)
+		fmt.Fprintf(&b, "\n## %s\n\n| field | meaning |\n|---|---|\n", title)
 		for i := range r.Fields {
 			f := &r.Fields[i]
-			takes := strings.Join(f.Kinds, " or ")
-			if len(f.Values) > 1 {
-				takes = strings.Join(f.Values, ", ")
-			} else if f.Allowed != "" {
-				takes = f.Allowed
-				if slices.Equal(f.Kinds, []string{"a list"}) && !strings.Contains(takes, "list") {
-					takes = "a list; each item is " + takes
-				}
+			name, meaning := "`"+f.Name+"`", f.Doc
+			if note := explain.FieldNote(f); note != "" {
+				name += " (" + note + ")"
 			}
-			fmt.Fprintf(&b, "| `%s` | %s | %s | %s |\n", f.Name, cell(explain.FieldNote(f)), cell(takes), cell(f.Doc))
+			if len(f.Values) > 1 {
+				meaning += " The values are `" + strings.Join(f.Values, "`, `") + "`."
+			}
+			fmt.Fprintf(&b, "| %s | %s |\n", cell(name), cell(meaning))
 		}
 		example, err := os.ReadFile(filepath.Join("testdata", "manifests", r.Name+".txt"))
 		if err != nil {

@@ -43,7 +43,7 @@ func termsOfTheManual(t *testing.T) string {
 		names[text] = append(names[text], strings.ReplaceAll(term, " ", "-"))
 	}
 	paragraphs := regexp.MustCompile(`\n\n(\d\. )?|\n\d\. `).Split(read("how-it-works.md"), -1)
-	glossary, _, _ := strings.Cut(read("reference/glossary.md"), "## Terms in the code")
+	glossary := read("reference/glossary.md")
 	for _, list := range regexp.MustCompile(`(?m)^- (.*)$`).FindAllStringSubmatch(glossary, -1) {
 		for term := range strings.SplitSeq(list[1], ", ") {
 			i := slices.IndexFunc(paragraphs, regexp.MustCompile(`\*`+term+`s?\*`).MatchString)
