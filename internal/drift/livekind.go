@@ -1,6 +1,6 @@
 package drift
 
-// This file has the kinds of live state that the trait makes can name. docs/plugins/reference.md
+// This file has the kinds of live state that the trait makes can name. cue/plugin.cue
 // describes their effects.
 
 // The kinds.
