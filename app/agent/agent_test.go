@@ -243,6 +243,8 @@ func TestTheAgentWaitsForAnApply(t *testing.T) {
 	})
 }
 
+// Security claim: The agent applies only enforced roles, and stops when it has made --max-changes
+// changes within an hour. It remembers that count even if it is killed.
 func TestEnforcementHasALimit(t *testing.T) {
 	w := &world{roles: []string{"web"}}
 	w.run(t, func() {

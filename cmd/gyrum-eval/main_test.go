@@ -49,6 +49,8 @@ func program(t testing.TB) *evaluate.Program {
 	return &evaluate.Program{Path: own}
 }
 
+// Security claim: A CUE role runs with time and memory limits and no network. It reads only its
+// directory and packages under host-roles/. A value that looks like a secret is rejected.
 func TestNothingCanBeOpened(t *testing.T) {
 	cmd := exec.Command(os.Args[0])
 	cmd.Env = []string{"GYRUM_EVAL_TEST=1"}

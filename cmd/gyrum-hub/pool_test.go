@@ -97,6 +97,8 @@ func (f *guardedFleet) proposePool() approval.PoolState {
 	return approval.PoolState{ID: id, Files: states.Files, Signed: f.rollout(id, "it exists", anyState).Record.Signed}
 }
 
+// Security claim: A pool's invitation admits a limited number of machines. Apart from enforced
+// roles, they apply only an approved state, and not during a freeze.
 func TestAPoolInvitationIsLimited(t *testing.T) {
 	f := newGuardedFleet(t)
 	join := func(i invite.Invite, name string) error {

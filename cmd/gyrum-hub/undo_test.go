@@ -125,6 +125,7 @@ func TestAnUndoIsApprovedLikeAnyChange(t *testing.T) {
 	f.await("the undo starts", func(*view.Fleet) bool { return f.undos.Load() == 1 })
 }
 
+// Security claim: A failed host restores itself only if the approvers allowed it.
 func TestWhenAFailedHostRestoresItself(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {

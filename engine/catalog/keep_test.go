@@ -80,6 +80,9 @@ func fieldEdit(id, name, key, value string) manualedit.Edit {
 	return manualedit.Edit{Resource: id, Fields: []manualedit.Field{field}}
 }
 
+// Security claim: With adopt --drift, a host cannot change another host's resources unless --role
+// names the role, and cannot set a validator or refer to another secret; the controller names the
+// new secret for a changed one. Its text stays text.
 func TestKeep(t *testing.T) {
 	t.Parallel()
 	const sites = "site /srv/one;\nsite /srv/two;\nend\n"

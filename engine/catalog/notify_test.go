@@ -7,6 +7,8 @@ import (
 	"time"
 )
 
+// Security claim: After a scheduled check has ended, its service runs only the programs of notify.
+// They must be declared files, and are not run if another user could have changed them.
 func TestNotifyNamesADeclaredProgram(t *testing.T) {
 	const (
 		hourly  = "check_schedule: hourly\n"

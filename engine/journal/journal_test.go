@@ -597,6 +597,7 @@ func logHasOutcome(m *model, id string) bool {
 	return err == nil && slices.ContainsFunc(log.Records, func(r Record) bool { return r.Outcome != nil })
 }
 
+// Security claim: An apply refuses its state directory if another user could have changed it.
 func TestPrepareRefusesAFolderThatOthersCanWrite(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "state")
 	if err := Prepare(fsys.System("/"), dir); err != nil {

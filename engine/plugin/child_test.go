@@ -96,6 +96,9 @@ func doubling(work string) func(m *tinywasm.Module) {
 
 // The runtime cannot interrupt WebAssembly code that has no loop. The engine must kill the process and start a new one
 // for the next call.
+//
+// Security claim: A third-party module runs in a child process, which is killed on a timeout and
+// exits with gyrum. gyrum never runs code that this process compiled.
 func TestADeadlineStopsWhatHasNoLoop(t *testing.T) {
 	for name, module := range map[string][]byte{
 		"calls":       bare(1, "call 4\ni32.const 0", doubling("")),
@@ -187,6 +190,9 @@ func TestACompileBombIsKilled(t *testing.T) {
 
 // The kernel must limit the memory of the process, not only the memory of the module. This module uses a large table,
 // whose entries have eight bytes each.
+//
+// Security claim: The process of a third-party module has resource limits, no privileges, no
+// environment and, with Landlock, no files. The engine authorizes and counts its queries.
 func TestTheKernelBoundsMemory(t *testing.T) {
 	module := bare(1, "i32.const 0", nil)
 	at := strings.Index(string(module), "\x05\x03\x01\x00\x01") // the table section must be before the memory section

@@ -70,6 +70,8 @@ func skipLoopIfShort(t *testing.T, do string) {
 	}
 }
 
+// Security claim: Loops, excessive calls, bad arguments and malformed results are errors that name
+// the plugin. The other resources are still checked.
 func TestHostileObserve(t *testing.T) { everywhere(t, hostileObserving) }
 
 func hostileObserving(t *testing.T, open func(testing.TB, Limits) *Store) {

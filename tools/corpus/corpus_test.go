@@ -41,6 +41,8 @@ var catalogRules = []string{"R1-", "R2-", "R3-", "R4-", "R5-", "R6-", "R7-", "R8
 // and missing source files (R10).
 var unseen = []string{"R10-source-", "R12-"}
 
+// Security claim: Malformed or huge manifests are rejected without a panic, and errors never quote
+// a possible secret.
 func TestBad(t *testing.T) {
 	for _, file := range cases(t, "bad") {
 		name := filepath.Base(file)

@@ -99,6 +99,9 @@ func TestFieldsThatDiffer(t *testing.T) {
 	}
 }
 
+// Security claim: An adopted host gets an existing role only if it then renders exactly what it has
+// sent, and no other host changes. Unless the roles are equal and have no secrets, a person
+// confirms that. The controller compares them, and sends neither the role nor a digest.
 func TestRolesThatStayApart(t *testing.T) {
 	files := site(8081, "allow all\n")
 	for name, c := range map[string]struct {

@@ -94,6 +94,10 @@ func (a *alerting) check(things string) string {
 }
 
 // Each step is an hourly check: what it finds, and after ">" a part of its message. Without one, it must send nothing.
+//
+// Security claim: An alert has no diff, log or text of an error, and a name from the host cannot
+// become a mail header, a mention or markup. The URLs of the role notify are in no argument, log or
+// status.
 func TestWhenAlertsAreSent(t *testing.T) {
 	for name, steps := range map[string][]string{
 		"healthy":                  {"", "", "warn", "paused"},

@@ -28,6 +28,8 @@ func must[T any](v T, err error) T {
 	return v
 }
 
+// Security claim: A secret is encrypted only for people and the hosts that use it. The hub cannot
+// read it, or substitute a host's key unnoticed.
 func TestExactlyTheUsersCanRead(t *testing.T) {
 	const file, value = "secrets/db.age", "p\x00ss\r\n"
 	dir, keys := t.TempDir(), map[string]*age.X25519Identity{}

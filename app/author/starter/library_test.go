@@ -52,6 +52,8 @@ func withWebRole(t *testing.T, version int) (string, *os.Root) {
 	return dir, root
 }
 
+// Security claim: A library role is an ordinary copy in your catalog. gyrum role update keeps
+// edited roles and your own.
 func TestUpdateRoles(t *testing.T) {
 	for name, test := range map[string]struct {
 		file, content string // an edit; without content, a deletion

@@ -139,6 +139,8 @@ func TestFoldersOfOthersStay(t *testing.T) {
 	}
 }
 
+// Security claim: gyrum bootstrap requires HTTPS, SSH or a pinned digest, and keeps the git
+// password out of arguments.
 func TestSources(t *testing.T) {
 	sum := strings.Repeat("a", 64)
 	dir := t.TempDir()

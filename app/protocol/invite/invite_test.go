@@ -9,6 +9,8 @@ import (
 	"gyrum.ai/app/protocol/pipe"
 )
 
+// Security claim: A joining host authenticates the hub and accepts only the inviter's signers. A
+// client that pins the hub's key sends nothing to a TLS proxy.
 func TestBothSidesProveThemselves(t *testing.T) {
 	now := time.Now()
 	const signers = "alice ssh-ed25519 AAAA\n"

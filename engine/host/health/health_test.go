@@ -56,6 +56,8 @@ func TestProbe(t *testing.T) {
 	}
 }
 
+// Security claim: A health probe reaches only the host's addresses, follows no redirect and reports
+// only the status code. Another unit on the port cannot pass it.
 func TestOnlyURLsThatAHostCanHave(t *testing.T) {
 	for url, want := range map[string]bool{
 		"http://127.0.0.2": true, "http://[::1]:8/": true, "http://192.0.2.1/": true, "http://localhost.example/": false, "http://0.0.0.0/": false,

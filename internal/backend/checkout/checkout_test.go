@@ -85,6 +85,8 @@ func (s *site) converge() {
 	}
 }
 
+// Security claim: In a checkout, index flags, replace refs, local ignore files, timestamps and
+// exchanged objects hide no edit.
 func TestLocalChangesAreFoundAndNeedForce(t *testing.T) {
 	if testing.Short() {
 		t.Skip("runs git hundreds of times")

@@ -105,6 +105,10 @@ func TestALinkedFileOfAUser(t *testing.T) {
 
 // A directory cannot be copied. It keeps its place if nobody gains by that. Otherwise an empty one is replaced, and any
 // other is refused.
+//
+// Security claim: If a user could have moved a directory that is not world-readable to a managed
+// path, gyrum does not change its owner or widen its mode. It deletes the contents only if that
+// user could have deleted them too.
 func TestADirectoryThatAnotherUserPutThere(t *testing.T) {
 	const keeps, remade, refused = "keeps", "remade", "refused"
 	for _, c := range []struct {

@@ -67,6 +67,9 @@ func resolver(fs *hosttest.FS) *secret.Resolver {
 	return &secret.Resolver{Tree: files.Tree{FS: fs}}
 }
 
+// Security claim: gyrum refuses a file: secret or the host's decryption key, /etc/gyrum/age.key,
+// unless only root can read and write it. It refuses the program behind an exec: secret unless only
+// root can modify it.
 func TestFile(t *testing.T) {
 	const p = "/etc/gyrum/secrets/db"
 	ok := func(fs *hosttest.FS) { fs.AddFile(p, word, 0o400) }

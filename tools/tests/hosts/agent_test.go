@@ -87,6 +87,9 @@ func bootAgent(t testing.TB) *observed {
 	return o
 }
 
+// Security claim: The agent's unit cannot write to the host, and scores 2.5 or better in
+// systemd-analyze security. Frequent file changes do not grow its memory, and average at most 5 %
+// of a core.
 func TestTheAgentKnowsTheHost(t *testing.T) {
 	t.Parallel()
 	o := bootAgent(t)

@@ -38,6 +38,7 @@ func bootForCompose(t testing.TB) *managed {
 	return m
 }
 
+// Security claim: A check does not start a stopped daemon, and a cleanup deletes no volume.
 func TestComposeProject(t *testing.T) {
 	t.Parallel()
 	m := bootForCompose(t)

@@ -21,6 +21,8 @@ var askingPackage = realhost.Deb{
 		db_set shop/password ''`},
 }
 
+// Security claim: The type acl refuses a path with a symbolic link or further hard links, and a
+// password for debconf enters no tape or journal.
 func TestDebconfAndACLs(t *testing.T) {
 	t.Parallel()
 	m := bootInstalled(t, "acl")

@@ -116,6 +116,7 @@ func (m *managed) seenEverywhere(change string) {
 	}
 }
 
+// Security claim: Without privileges a firewall is unobservable, and a rehearsal leaves it alone.
 func TestNftablesTableFiltersConnections(t *testing.T) {
 	f := bootFirewalled(t)
 	table := func(ports string) string {

@@ -124,6 +124,8 @@ func TestAFreshRehearsalFindsWhatARebuildWouldLack(t *testing.T) {
 	})
 }
 
+// Security claim: A fresh rehearsal uses stand-in secrets only for another machine's record, and
+// lists them.
 func TestAFreshRehearsalOfAnAbsentHost(t *testing.T) {
 	t.Parallel()
 	realhost.OneRelease(t)

@@ -51,6 +51,9 @@ func (o outside) isUndoneByTimer() {
 	o.isRestored()
 }
 
+// Security claim: The old content of a file with a secret is kept only encrypted. If the
+// confirmation arrives just as the host's timer starts the undo, exactly one of them takes effect,
+// and the controller reports which.
 func TestTheLoginIsProved(t *testing.T) {
 	t.Parallel()
 	host := bootOutside(t)

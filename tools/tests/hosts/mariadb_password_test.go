@@ -8,6 +8,7 @@ import (
 	"gyrum.ai/tools/tests/realhost"
 )
 
+// Security claim: The password of MariaDB's root is in no output, journal or log.
 func TestAMariaDBWhoseRootHasAPassword(t *testing.T) {
 	t.Parallel()
 	realhost.OneRelease(t)

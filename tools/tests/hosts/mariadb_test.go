@@ -35,6 +35,9 @@ func (m *managed) mariadb(statements string) string {
 	return m.Shell("mariadb -NB </root/statements.sql")
 }
 
+// Security claim: The queries of the MariaDB types run in sessions in which the server refuses to
+// change databases, tables, accounts and grants. Neither a MariaDB password nor its hash is in a
+// tape or the journal.
 func TestMariaDBConfirmsUsersAndDatabases(t *testing.T) {
 	t.Parallel()
 	m := bootForMariaDB(t, "mariadb-server")

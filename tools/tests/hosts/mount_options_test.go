@@ -24,6 +24,9 @@ func loopDevices(t *testing.T) (binds []realhost.Bind) {
 }
 
 // TestMountOptionsSurviveABoot applies known and generated options to each kind of file system.
+//
+// Security claim: A mount writes no entry that systemd cannot mount, and changes no mount that its
+// plan does not name.
 func TestMountOptionsSurviveABoot(t *testing.T) {
 	t.Parallel()
 	recipe := realhost.Base()

@@ -9,6 +9,9 @@ import (
 	"gyrum.ai/tools/tests/realhost"
 )
 
+// Security claim: When gyrum changes the owner of a whole directory tree, it follows no symlink,
+// enters no mount, and changes no file that has a hard link outside the tree. A tree with an
+// unreadable subdirectory is never reported as in sync.
 func TestKeepAndRecursiveOwnership(t *testing.T) {
 	realhost.OneRelease(t)
 	t.Parallel()

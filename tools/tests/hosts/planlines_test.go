@@ -8,6 +8,9 @@ import (
 )
 
 // TestATerminalShowsTheCatalogsOldLines reads plans of private files. Every secret has CANARY.
+//
+// Security claim: A plan at a terminal shows the old lines of a private file only if it has the
+// digest of a declared content without secrets. Pipes, the journal and a hub do not get them.
 func TestATerminalShowsTheCatalogsOldLines(t *testing.T) {
 	realhost.OneRelease(t)
 	t.Parallel()

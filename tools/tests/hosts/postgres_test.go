@@ -27,6 +27,8 @@ func (m *managed) applyOnePass() {
 	}
 }
 
+// Security claim: A database's settings and objects do not affect gyrum's queries, and names stay
+// data. A password reaches neither the server nor any log or tape.
 func TestPostgreSQLConfirmsRolesAndDatabases(t *testing.T) {
 	realhost.OneRelease(t)
 	t.Parallel()

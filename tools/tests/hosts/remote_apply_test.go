@@ -42,6 +42,8 @@ func (m *managed) putEncrypted(name, value string, to age.Recipient) {
 	m.put(name, sealed.String())
 }
 
+// Security claim: Secrets are not in arguments, sudo's logs or the stored catalog, and your key
+// stays on the controller. A host refuses a plan that has changed since it was shown.
 func TestSSHApplies(t *testing.T) {
 	t.Parallel()
 	realhost.OneRelease(t)
@@ -239,6 +241,9 @@ func (m *managed) putNoteType() {
 }
 
 // The second host runs Debian 13, which has sudo-rs.
+//
+// Security claim: A host gets only its part of the catalog. Its replies are limited in size and
+// time, and cannot control the terminal.
 func TestSSHToTwoHosts(t *testing.T) {
 	t.Parallel()
 	realhost.OneRelease(t)

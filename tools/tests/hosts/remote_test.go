@@ -107,6 +107,9 @@ func atTerminal(command string, dialogue ...string) string {
 	return script + "until grep -qs 'Script done' ~/typescript; do sleep .1; done) | script -efc '" + command + "' ~/typescript"
 }
 
+// Security claim: Root runs an uploaded program only with the right digest and where no other user
+// can write. The sudo password is sent once per login, after the prompt, and stays out of sudo's
+// input log.
 func TestSSHLogins(t *testing.T) {
 	t.Parallel()
 	realhost.OneRelease(t)

@@ -21,6 +21,7 @@ const startPrimary = `install -d -o mysql /srv/primary /srv/primary/run
 	on-primary mariadb -e "SET sql_log_bin = 0; GRANT REPLICATION SLAVE ON *.* TO copy@localhost IDENTIFIED BY 'copy'"
 	mariadb -e "CHANGE MASTER 'a' TO master_host = '127.0.0.1', master_port = 3307, master_user = 'copy', master_password = 'copy'; START ALL SLAVES"`
 
+// Security claim: MariaDB receives only the hash of a password, and a replica is never written to.
 func TestMariaDBOnARealServer(t *testing.T) {
 	t.Parallel()
 	m := bootForMariaDB(t, "mariadb-server")

@@ -8,6 +8,8 @@ import (
 )
 
 // TestSysctlNowAndAtBoot writes only parameters of the test host's network namespace.
+//
+// Security claim: A kernel parameter that only root can read is shown only if it is one integer.
 func TestSysctlNowAndAtBoot(t *testing.T) {
 	realhost.OneRelease(t)
 	t.Parallel()

@@ -160,6 +160,8 @@ func TestCustomTypesWorkUnchanged(t *testing.T) {
 	})
 }
 
+// Security claim: A custom type needs its digest and capabilities in the lock, and a signature if
+// the lock has keys.
 func TestSigningKeys(t *testing.T) {
 	if testing.Short() {
 		t.Skip("each gyrum lock compiles the custom type")

@@ -26,6 +26,8 @@ const swapAndModules = `
 const activeSwap = `awk 'NR > 1 { print int(($3 + 512) / 1024), $5 < 0 ? "auto" : $5 }' /proc/swaps | sort -n`
 
 // TestSwapAndKernelModules has its own guest, because it also repairs, undoes and cleans up.
+//
+// Security claim: The type swap overwrites no other data.
 func TestSwapAndKernelModules(t *testing.T) {
 	t.Parallel()
 	g := boot(t, disk{name: "empty", megabytes: 12}, disk{name: "known", megabytes: 10}, disk{name: "btrfs", megabytes: 128}, disk{name: "data", megabytes: 8}, disk{name: "raw", megabytes: 8})
