@@ -54,7 +54,7 @@ var builtInTypes = sync.OnceValues(func() (*plugin.Store, error) {
 	if err != nil {
 		cache = os.TempDir()
 	}
-	return engine.OpenPlugins(os.DirFS("../../plugins/dist"), filepath.Join(cache, "gyrum-package-tests"), nil) // see docs/dev/testing.md
+	return engine.OpenPlugins(os.DirFS("../../plugins/dist"), filepath.Join(cache, "gyrum-package-tests"), nil) // as in app/change/changetest
 })
 
 func must[T any](value T, err error) T {

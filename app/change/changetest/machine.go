@@ -89,7 +89,9 @@ func Plugins(t testing.TB) *plugin.Store {
 	if err != nil {
 		cache = t.TempDir()
 	}
-	store, err := engine.OpenPlugins(plugins.Modules(), filepath.Join(cache, "gyrum-package-tests"), nil) // see docs/dev/testing.md
+	// The test program of a package other than main does not record wazero's version. In a shared
+	// cache, it and gyrum would keep replacing each other's native code.
+	store, err := engine.OpenPlugins(plugins.Modules(), filepath.Join(cache, "gyrum-package-tests"), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
