@@ -2,6 +2,20 @@
 // certain becomes a comment in the manifest, at the place of the task:
 //
 //	roles, err := ansible.Convert("site.yml")
+//
+// Nothing verifies the result, which rests on these assumptions:
+//
+//   - The playbook runs as root with umask 022, without extra variables or a selection of tags.
+//   - The hosts have this machine's release, architecture, service accounts and setgid directories.
+//   - ansible_distribution_version has no point release, as with ansible-core 2.14 on Debian 12.
+//   - A command creates the path in creates, and needs neither the login directory nor its
+//     environment.
+//   - The path of a lineinfile or of a directory is not a symlink. Ansible follows one, whereas
+//     gyrum refuses to change the resource.
+//   - A file that lineinfile edits has no CRLF line ends, which gyrum would keep.
+//   - A new user without a password may have * in /etc/shadow, where Ansible leaves !.
+//   - A dest without a trailing slash is a file, unless it ends in .d, or this machine or an
+//     earlier task has a directory there.
 package ansible
 
 import (
