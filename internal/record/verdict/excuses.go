@@ -9,7 +9,7 @@ type suspect struct {
 	before, now Snapshot
 }
 
-// exceptions are the findings that are not held against a change, in the order of docs/reference/rollouts.md.
+// exceptions are the findings that are not held against a change.
 var exceptions = []func(suspect) bool{
 	suspect.wasBrokenBefore,
 	suspect.hadDriftedBefore,
