@@ -220,7 +220,7 @@ var versionLine = lazy.Regexp(`(?m)^version: \d+\r?\n`)
 // be parsed. head is the whole manifest if the version is written in another way.
 func cutAfterVersion(raw []byte) (head, rest []byte) {
 	at := versionLine().FindIndex(raw)
-	if at == nil {
+	if at == nil || document.Parse(&document.Report{}, raw[:at[1]]) == nil { // it may end within a value
 		return raw, nil
 	}
 	return raw[:at[1]], raw[at[1]:]

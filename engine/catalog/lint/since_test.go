@@ -14,6 +14,8 @@ func TestANewVersionChangesNothingElse(t *testing.T) {
 		"Windows":          "\ufeff" + strings.ReplaceAll("role: a\nversion: 9\n"+resources, "\n", "\r\n"),
 		"after a block":    "role: a\ndescription: |\n  A role.\nversion: 9\n\n" + resources,
 		"at the end":       "role: a\nresources: []\nversion: 9",
+		"a flow mapping":   "{role: a, resources: [],\nversion: 9\n}\n",
+		"after a text":     "description: \"a\nversion: 7\nb\"\nversion: 9\n" + resources,
 		"before an anchor": "role: a\nversion: 9\nx-a: &a [1]\nx-b: *a\n" + resources,
 	} {
 		want := strings.Replace(text, "version: 9", "version: 10", 1)
