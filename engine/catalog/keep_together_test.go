@@ -191,3 +191,34 @@ func TestKeepNoticesHostsThatReadASharedValue(t *testing.T) {
 		t.Errorf("got %s", got)
 	}
 }
+
+func TestKeepChangesNothingForAnEditThatFollowsFromAnother(t *testing.T) {
+	t.Parallel()
+	const role = "role: web\nversion: 1\nvalues: {mode: prod, prod: 20, dev: 10}\nresources:\n" +
+		`  - {type: file, path: /srv/mode, content: "mode ${value:mode}\n"}` + "\n"
+	const templated = "  - {type: file, path: /srv/workers, template: workers}\n"
+
+	for name, c := range map[string]struct{ resources, template string }{
+		"a branch": {templated, "{{if eq .values.mode \"prod\"}}workers 20{{else}}workers 10{{end}}\n"},
+		"a value": {templated,
+			"workers {{if eq .values.mode \"prod\"}}{{.values.prod}}{{else}}{{.values.dev}}{{end}}\n"},
+		"a condition": {resources: `  - {type: file, path: /srv/workers, when: {value:mode: prod}, content: "workers 20\n"}
+  - {type: file, path: /srv/workers, when: {value:mode: dev}, content: "workers 10\n"}`},
+	} {
+		files := map[string]string{"hosts/a.yaml": "name: a\nroles: [web]\n", "host-roles/web.yaml": role + c.resources}
+		if c.template != "" {
+			files["host-roles/web/files/workers"] = c.template
+		}
+		dir := fixture.NewCatalog(t, files)
+		mode, workers := contentEdit("/srv/mode", "mode dev\n"), contentEdit("/srv/workers", "workers 10\n")
+
+		for _, edits := range [][]manualedit.Edit{{mode, workers}, {workers, mode}} {
+			patch := sample{dir, renderAll(t, dir)}.keep(t, "a", edits)
+			if len(patch.Kept) != 2 || len(patch.Files) != 1 {
+				t.Errorf("%s: kept %q in %d files; want both edits in one", name, patch.Kept, len(patch.Files))
+			} else if record := string(patch.Files[0].After); strings.Contains(record, "10") {
+				t.Errorf("%s: the host's record has more than the mode:\n%s", name, record)
+			}
+		}
+	}
+}

@@ -73,7 +73,7 @@ func (r *round) causes(host, id string, was declaration) []*trial {
 	if was.source != "" {
 		inputs = append(inputs, r.place(was.source))
 	}
-	if item := r.now.outline(was.pos.File).pathOf(was.pos); item != nil {
+	if item := r.now.itemOf(was.pos); item != nil {
 		inputs = append(inputs, r.place(was.pos.File, item...))
 	}
 	for _, template := range r.templatesAt(was.pos) {

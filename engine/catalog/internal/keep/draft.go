@@ -109,6 +109,9 @@ func outlineOf(raw []byte) outline {
 // pathOf returns the path of the node at a position, or nil.
 func (o outline) pathOf(pos drift.Position) []string { return o.paths[[2]int{pos.Line, pos.Column}] }
 
+// itemOf returns the path of the item at a position of a manifest, or nil.
+func (d *draft) itemOf(pos drift.Position) []string { return d.outline(pos.File).pathOf(pos) }
+
 func (d *draft) outline(file string) outline {
 	o, isKnown := d.outlines[file]
 	if !isKnown {

@@ -41,7 +41,7 @@ func (k *keeper) newRound(trials []*trial) *round {
 // run keeps all edits of the round, or else makes at least one of them fail or wait.
 func (r *round) run() {
 	next := r.draft()
-	if next != nil {
+	if next != nil && !r.holdBack(next) {
 		r.checkHost(next)
 	}
 	if len(r.failures) == 0 && next != r.now {
