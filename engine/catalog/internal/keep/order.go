@@ -11,8 +11,8 @@ import "slices"
 func (r *round) holdBack(next *draft) bool {
 	causes := map[*trial][]*trial{}
 	for _, t := range r.writers {
-		isTwin := func(other *trial) bool { return r.twin[other] == r.twin[t] }
-		causes[t] = slices.DeleteFunc(r.switchers(t, next), isTwin)
+		isPeer := func(other *trial) bool { return r.twin[other] == r.twin[t] || areOfOneLoop(t, other) }
+		causes[t] = slices.DeleteFunc(r.switchers(t, next), isPeer)
 	}
 
 	for _, t := range r.writers {
@@ -27,10 +27,16 @@ func (r *round) holdBack(next *draft) bool {
 	return len(r.failures) > 0
 }
 
+// areOfOneLoop reports whether two attempts only set values for entries of the same loop. Its
+// template may read all entries, and each would then need a round of its own.
+func areOfOneLoop(a, b *trial) bool {
+	return a.declared.Pos == b.declared.Pos && !a.changesRole() && !b.changesRole()
+}
+
 // switchers returns the writers that may change how the resource of a trial is rendered.
 func (r *round) switchers(t *trial, next *draft) []*trial {
 	after := next.declared[t.edit.Resource]
-	if t.declared == nil || after == nil || slices.Equal(r.now.itemOf(t.declared.Pos), next.itemOf(after.Pos)) {
+	if after == nil || slices.Equal(r.now.itemOf(t.declared.Pos), next.itemOf(after.Pos)) {
 		return r.ownCauses(t.edit.Resource)
 	}
 
