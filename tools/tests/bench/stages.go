@@ -26,7 +26,7 @@ save_catalog() { commit; git tag -f saved; }
 restore_catalog() { git reset -q --hard saved; git clean -qffdx; }
 
 # These change the catalog.
-edit_role() { sed -i 's/workers: 4/workers: 5/' host-roles/$ROLE.yaml; }
+edit_role() { sed -i 's/"port = /"listen = /' host-roles/$ROLE.yaml; }
 add_file() { echo '  - {type: file, path: /etc/many/new, content: "edition = second"}' >>host-roles/many.yaml; }
 change_files() { grep -rl 'edition = first' host-roles | xargs sed -i 's/edition = first/edition = second/'; }
 delete_files() { sed -i '/^  - type: file/,$d' host-roles/many.yaml; }
