@@ -120,7 +120,7 @@ func (g generator) addRole(t tree, index int) {
 
 	text := roleStart
 	for i := range 4 + d.IntN(7) {
-		key := fmt.Sprint(d.oneOf(words...), i)
+		key := fmt.Sprint(d.oneOf(words...), "_", i) // adopt gives a file with the name of a role to its unit
 		text += strings.NewReplacer("KEY", key, "TEXT", d.settings("      ")).Replace(d.oneOf(roleResources...))
 	}
 	if d.IntN(3) == 0 {
