@@ -18,7 +18,6 @@ import (
 	"gyrum.ai/internal/manifest/document"
 	"gyrum.ai/internal/manifest/schema"
 	"gyrum.ai/internal/system/git"
-	"gyrum.ai/internal/util/lazy"
 )
 
 // ErrRevision means that Options.Since does not lead to a commit to compare with.
@@ -134,7 +133,7 @@ func (l *linter) unraised(repo repository, entries []git.Entry, changed []string
 	isRaised := map[string]bool{}
 	for i, e := range manifests {
 		// A link, or a file that git has encrypted, shows no version here.
-		head, _ := cutAfterVersion(contents[i])
+		head, _ := document.CutAfter(contents[i], "version")
 		if before := document.Parse(&document.Report{}, head).Get("version"); before != nil {
 			version, err := strconv.ParseInt(before.Text, 10, 64)
 			role := roleOf(e.Name)
@@ -214,21 +213,9 @@ func (l *linter) wantVersion(r *catalog.RoleRecord, version int64, fix, message 
 	l.warn(r.VersionAt, RuleVersion, message, hint)
 }
 
-var versionLine = lazy.Regexp(`(?m)^version: \d+\r?\n`)
-
-// cutAfterVersion splits a manifest after the line with its version, so that its resources need not
-// be parsed. head is the whole manifest if the version is written in another way.
-func cutAfterVersion(raw []byte) (head, rest []byte) {
-	at := versionLine().FindIndex(raw)
-	if at == nil || document.Parse(&document.Report{}, raw[:at[1]]) == nil { // it may end within a value
-		return raw, nil
-	}
-	return raw[:at[1]], raw[at[1]:]
-}
-
 // withVersion returns a manifest with another version, or unchanged if that cannot be edited.
 func withVersion(raw []byte, version int64) []byte {
-	head, rest := cutAfterVersion(raw)
+	head, rest := document.CutAfter(raw, "version")
 	changed, err := document.Update(head, func(root *document.Node) error {
 		return root.Put([]string{"version"}, &document.Node{Kind: schema.Int, Text: fmt.Sprint(version)})
 	})
