@@ -6,7 +6,7 @@ description: gyrum and a timer that pulls and applies the catalog.
 resources:
   - type: apt_source
     path: /etc/apt/sources.list.d/gyrum.sources
-    uris: [http://packages.example.org/gyrum]
+    uris: ['http://packages.example.org/gyrum']
     suites: [./]
     key: gyrum.asc
   - type: package
