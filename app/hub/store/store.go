@@ -39,6 +39,7 @@ type Store struct {
 	sizes     map[string]int64
 	copies    int
 	clustered bool
+	opened    time.Time
 	outage    atomic.Pointer[error]
 	mu        sync.Mutex // guards followers
 	followers []*follower

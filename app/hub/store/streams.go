@@ -64,6 +64,7 @@ func Open(ctx context.Context, conn *nats.Conn, l Limits) (*Store, error) {
 		return nil, err
 	}
 	s := &Store{conn: conn, js: js, buckets: map[string]jetstream.KeyValue{}, sizes: map[string]int64{}, clustered: conn.ConnectedClusterName() != ""}
+	s.opened = time.Now()
 	if s.copies, err = l.Replicas(conn); err != nil {
 		return nil, err
 	}
@@ -124,16 +125,26 @@ func (s *Store) survey(ctx context.Context) (map[string]int, error) {
 	return replicas, nil
 }
 
+// routesSettle is how long a hub that starts waits for a cluster to place more replicas. A running
+// server can count as offline for a moment while its routes change.
+const routesSettle = 5 * time.Second
+
 // declare creates or updates a stream. If the cluster cannot place the replicas, it settles for fallback, unless that is 0. Replication
 // then reports the shortfall.
 func declare[T any](ctx context.Context, s *Store, name string, fallback int, put func(ctx context.Context, replicas int) (T, error)) (T, error) {
-	made, err := retry(ctx, s, name, func(ctx context.Context) (T, error) {
-		made, err := put(ctx, s.copies)
-		if fallback > 0 && hasCode(err, codeNoPeers, codeNoStorage) {
-			return put(ctx, fallback)
-		}
-		return made, err
-	})
+	place := func(replicas int) (T, error) {
+		return retry(ctx, s, name, func(ctx context.Context) (T, error) { return put(ctx, replicas) })
+	}
+
+	made, err := place(s.copies)
+	for fallback > 0 && hasCode(err, codeNoPeers) && time.Since(s.opened) < routesSettle {
+		time.Sleep(retryPause)
+		made, err = place(s.copies)
+	}
+	if fallback > 0 && hasCode(err, codeNoPeers, codeNoStorage) {
+		made, err = place(fallback)
+	}
+
 	switch {
 	case hasCode(err, codeNoPeers):
 		err = fmt.Errorf("stream %s needs %d running NATS servers with enough storage; start them, or lower copies or disk: %w", name, s.copies, err)
