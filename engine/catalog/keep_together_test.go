@@ -222,3 +222,28 @@ func TestKeepChangesNothingForAnEditThatFollowsFromAnother(t *testing.T) {
 		}
 	}
 }
+
+func TestKeepChangesNothingForAnEditThatFollowsFromAnotherEntryOfItsLoop(t *testing.T) {
+	t.Parallel()
+	dir := fixture.NewCatalog(t, map[string]string{
+		"hosts/a.yaml": "name: a\nroles: [pool]\nvalues:\n  pool:\n    nodes:\n" +
+			"      - {name: a, mode: solo, solo: 10, joined: 10}\n" +
+			"      - {name: b, mode: solo, solo: 20, joined: 25}\n",
+		"host-roles/pool.yaml": "role: pool\nversion: 1\nvalues: {nodes: []}\nresources:\n" +
+			`  - {for_each: nodes, type: file, path: "/srv/${each:value.name}", template: node}`,
+		"host-roles/pool/files/node": "mode {{.each.value.mode}}\nport " +
+			`{{if eq (index .values.nodes 0).mode "solo"}}{{.each.value.solo}}{{else}}{{.each.value.joined}}{{end}}` +
+			"\n",
+	})
+	edits := []manualedit.Edit{
+		contentEdit("/srv/a", "mode joined\nport 10\n"), contentEdit("/srv/b", "mode solo\nport 25\n"),
+	}
+
+	patch := sample{dir, renderAll(t, dir)}.keep(t, "a", edits)
+	if len(patch.Kept) != 2 || len(patch.Files) != 1 {
+		t.Fatalf("kept %q in %d files; want both edits in one", patch.Kept, len(patch.Files))
+	}
+	if record := string(patch.Files[0].After); !strings.Contains(record, "solo: 20") {
+		t.Errorf("an unused value has changed:\n%s", record)
+	}
+}

@@ -11,8 +11,8 @@ import "slices"
 func (r *round) holdBack(next *draft) bool {
 	causes := map[*trial][]*trial{}
 	for _, t := range r.writers {
-		isPeer := func(other *trial) bool { return r.twin[other] == r.twin[t] || areOfOneLoop(t, other) }
-		causes[t] = slices.DeleteFunc(r.switchers(t, next), isPeer)
+		isTwin := func(other *trial) bool { return r.twin[other] == r.twin[t] }
+		causes[t] = slices.DeleteFunc(r.switchers(t, next), isTwin)
 	}
 
 	for _, t := range r.writers {
@@ -25,12 +25,6 @@ func (r *round) holdBack(next *draft) bool {
 		}
 	}
 	return len(r.failures) > 0
-}
-
-// areOfOneLoop reports whether two attempts only set values for entries of the same loop. Its
-// template may read all entries, and each would then need a round of its own.
-func areOfOneLoop(a, b *trial) bool {
-	return a.declared.Pos == b.declared.Pos && !a.changesRole() && !b.changesRole()
 }
 
 // switchers returns the writers that may change how the resource of a trial is rendered.
