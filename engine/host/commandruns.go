@@ -1,6 +1,7 @@
 package host
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -62,7 +63,7 @@ func (r *Reader) commandInputs(ctx context.Context, res *drift.Resource) (comman
 			reply.Changed = append(reply.Changed, id)
 		}
 	}
-	if was.Command != now.Command {
+	if was.Command != now.Command && was.Command != others[res.ID] {
 		reply.Changed = append(reply.Changed, res.ID)
 	}
 	return reply, nil
@@ -93,10 +94,12 @@ func (r *Reader) presentRun(ctx context.Context, res *drift.Resource) (now succe
 		return now, nil, err
 	}
 
-	// Hosts have stored this digest. A missing json.RawMessage would print as null.
-	command := fmt.Appendf(nil, "%s\n%s\n%q\n%q", string(d.Run), string(d.Env), d.Cwd, d.User)
-	now = successfulRun{Command: canonical.Digest(command), Inputs: map[string]string{}}
-	others, now.Changes = map[string]string{}, map[string]string{}
+	// Hosts have stored both digests: 0.11.0 writes null for a missing env if Go 1.27 has built it.
+	digest := func(env string) string {
+		return canonical.Digest(fmt.Appendf(nil, "%s\n%s\n%q\n%q", string(d.Run), env, d.Cwd, d.User))
+	}
+	now = successfulRun{Command: digest(string(d.Env)), Inputs: map[string]string{}, Changes: map[string]string{}}
+	others = map[string]string{res.ID: digest(cmp.Or(string(d.Env), "null"))}
 	note := func(id string, c InputChange) {
 		if c.At != 0 {
 			now.Changes[id] = fmt.Sprint(c.At) // canonical JSON has no 64-bit integers
