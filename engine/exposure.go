@@ -3,6 +3,7 @@ package engine
 import (
 	"errors"
 	"io/fs"
+	"maps"
 	"slices"
 
 	"gyrum.ai/engine/baseline"
@@ -21,7 +22,7 @@ const reasonOpenSecret = "open-secret"
 func (e *Engine) guardExposure(o *plan.Options) {
 	h := &exposure.Host{
 		Tree: files.Own(e.machine.Reading().FS), Resources: e.target.Resources,
-		IsSelected: o.Selection.Keeper(), HasApplied: e.hasAppliedMode,
+		IsSelected: o.Selection.Keeper(), HasApplied: e.hasAppliedMode, HadSecrets: e.hadSecrets,
 	}
 	o.Exposure = h
 
@@ -62,6 +63,20 @@ func (e *Engine) hasAppliedMode(r *drift.Resource) bool {
 
 	isTracked, err := e.applied().Tracked() // a record forgets its run when the declaration changes
 	return err == nil && isTracked(r)
+}
+
+// hadSecrets implements exposure.Host.HadSecrets.
+func (e *Engine) hadSecrets(r *drift.Resource) bool {
+	b, err := e.baseline.Read(e.machine.Reading().FS, e.StateDir())
+	if err != nil {
+		return false
+	}
+
+	last, wasSeen := e.seen().Read(b)[r.ID]
+	if !wasSeen {
+		last = b.Records[r.ID]
+	}
+	return last.Secrets != nil && !last.Dropped && maps.Equal(last.Secrets.Refs, r.Secrets)
 }
 
 // isMountedSince reports whether a declared mount may have put another file system at the path of

@@ -194,6 +194,30 @@ func TestAnOpenSecretIsAProblemThatAnUndoMayRestore(t *testing.T) {
 	})
 }
 
+func TestARotationReachesAFileWhoseSecretIsOpenAlready(t *testing.T) {
+	changetest.NeedRoot(t)
+	onMachine(t, func(b *bench) {
+		private := fsys.Info{Kind: fsys.KindFile, Mode: 0o600, UID: uint32(os.Geteuid())}
+		b.addPlaces()
+		b.FS.AddFile("/srv/key", plantedSecret, 0o644)
+		b.declareShort(`file, path: /srv/key, WHOLE; file, path: /srv/copy, WHOLE, mode: "0600"`)
+		b.do(apply())
+
+		b.FS.Add("/etc/secret", private, "rotated")
+		items := b.do(apply()).Result.After.Items
+		if b.Content("/srv/key") != "rotated" || b.Content("/srv/copy") != "rotated" {
+			t.Errorf("the rotation has left out a file: %v", b.describeSrv())
+		}
+		if len(items) != 1 || items[0].Reason.Code != "open-secret" {
+			t.Errorf("want the problem, got %+v", items)
+		}
+
+		b.FS.Add("/etc/other", private, "another")
+		b.declareShort(`file, path: /srv/key, content: {secret_ref: "file:/etc/other"}`)
+		b.wantBlocked(apply(), "every user could read the secret in /srv/key")
+	})
+}
+
 func TestAnUndoRestoresTheModeOfAFileWithAnEntry(t *testing.T) {
 	changetest.NeedRoot(t)
 	for _, entry := range []string{"line, path: /srv/public, LINE", "setting, path: /srv/public, ENTRY"} {

@@ -26,6 +26,8 @@ type Host struct {
 	IsSelected func(drift.Resource) bool
 	// HasApplied reports whether an apply has given the path of a resource its declared mode.
 	HasApplied func(*drift.Resource) bool
+	// HadSecrets reports whether a resource had its secrets, with any values, when it was last in sync.
+	HadSecrets func(*drift.Resource) bool
 }
 
 // Action is what a plan does to a resource.

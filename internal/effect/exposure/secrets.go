@@ -60,11 +60,16 @@ func (h Host) Problem(res *drift.Resource) string {
 }
 
 // opensSecret objects to an action that writes a secret into a public file, or that makes a file
-// with a secret public.
+// with a secret public. A secret that is public already is only a Problem, because a rotation that
+// left out one file would break its application.
 func (h Host) opensSecret(a Action, secrets []secretFile, before, after modes) Objection {
 	for _, s := range secrets {
 		writes := s.res.ID == a.Resource.ID && a.Verb == drift.Write
 		if !writes && (!subpath.Within(s.path, after.next) || before.reachOf(s.path) != closed) {
+			continue
+		}
+
+		if before.reachOf(s.path) == open && h.HadSecrets(s.res) {
 			continue
 		}
 
