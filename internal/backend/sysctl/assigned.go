@@ -35,6 +35,15 @@ func ChangedKeys(before, after string) []string {
 	return slices.Sorted(maps.Keys(changed))
 }
 
+// Keys returns the set of the keys and patterns that a text has.
+func Keys(text string) map[string]bool {
+	keys := map[string]bool{}
+	for key := range lastSettings(text) {
+		keys[key] = true
+	}
+	return keys
+}
+
 func lastSettings(text string) map[string]setting {
 	last := map[string]setting{}
 	for line := range strings.Lines(text) {

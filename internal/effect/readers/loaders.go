@@ -36,8 +36,7 @@ func (s *Survey) LoaderNote(ctx context.Context, res *drift.Resource) string {
 	p := declares.FilePath(res)
 	service, hasLoader := s.loaderOf(p)
 	isRemoval := declares.Absent(res) && !declares.Part(res)
-	cannotUnload := isRemoval && service.Name != services.Sysctl
-	if !hasLoader || cannotUnload || (p == sysctl.ConfPath && s.bootMissesSysctlConf(ctx)) {
+	if !hasLoader || isRemoval || (p == sysctl.ConfPath && s.bootMissesSysctlConf(ctx)) {
 		return ""
 	}
 	return "the apply loads the change with " + service.Name
@@ -52,14 +51,46 @@ func (a *Apply) prepareLoader(ctx context.Context, e Edit) {
 		return
 	}
 
-	args := []string{e.Path}
+	// Another program may have changed what the file's other lines describe.
+	before, after := s.loadedText(e.Path), a.textAfter(ctx, e)
+	changed := changedPaths(before, after)
 	if service.Name == services.Sysctl {
-		// Another program, such as Docker, may have given the file's other keys other values.
-		args = sysctl.ChangedKeys(s.loadedText(e.Path), a.textAfter(ctx, e))
+		changed = s.changedKeys(e.Path, before, after)
 	}
-	if len(args) > 0 {
-		a.loaders[e.Path] = "set -- " + tool.ShellWords(args) + "\n" + service.Loader
+	if len(changed) > 0 {
+		a.loaders[e.Path] = "set -- " + tool.ShellWords(append([]string{e.Path}, changed...)) + "\n" + service.Loader
 	}
+}
+
+// changedPaths returns the paths of the new lines of a file in tmpfiles.d.
+func changedPaths(before, after string) (paths []string) {
+	isOld := map[string]bool{}
+	for line := range strings.Lines(before) {
+		isOld[strings.TrimSpace(line)] = true
+	}
+
+	for line := range strings.Lines(after) {
+		fields := strings.Fields(line)
+		if len(fields) > 1 && fields[0][0] != '#' && !isOld[strings.TrimSpace(line)] {
+			paths = append(paths, fields[1])
+		}
+	}
+	return paths
+}
+
+// changedKeys returns the arguments of the loader of sysctl.d for an edit of a path.
+func (s *Survey) changedKeys(p, loaded, after string) []string {
+	present, next := sysctl.Keys(string(diskFiles{s.host}.Read(p))), sysctl.Keys(after)
+	keys := sysctl.ChangedKeys(loaded, after)
+	for i, key := range keys {
+		switch {
+		case !present[key]:
+			keys[i] = "+" + key
+		case !next[key] && s.undoing:
+			keys[i] = "-" + key
+		}
+	}
+	return keys
 }
 
 // loadedText returns the present content of a file, or "" if its last load has failed.

@@ -238,6 +238,7 @@ func TestSystemFilesTakeEffect(t *testing.T) {
 	m.sshCase("tmpfiles.d", createsTemporaryFiles)
 	m.sshCase("definitions of undeclared services", reportsOldDefinitions)
 	m.sshCase("networkd", reloadsNetworks)
+	t.Run("an undo in sysctl.d", func(t *testing.T) { restoresKernelValues(bootSSH(t, "t", lockoutRecipe(), nil)) })
 	t.Run("the environment of a quadlet", func(t *testing.T) { restartsAContainer(bootForPodman(t, "podman")) })
 }
 
@@ -266,6 +267,24 @@ func loadsChangedKeys(m *managed) {
 	m.prints("cat /proc/sys/net/ipv4/ip_default_ttl", "72")
 }
 
+func restoresKernelValues(m *managed) {
+	const (
+		file = "/etc/sysctl.d/80-harden.conf"
+		read = "cd /proc/sys/net/ipv4; cat tcp_retries2 ip_forward | xargs"
+		keys = "net.ipv4.tcp_retries2 = 7\nnet.ipv4.ip_forward = "
+	)
+	m.prints("echo 0 >/proc/sys/net/ipv4/ip_forward; "+read, "15 0")
+	m.deploys(0, storyFile(file, keys+"1\n"))
+	m.prints(read, "7 1")
+	m.says(0, sshUndo)
+	m.prints(read, "15 0")
+
+	m.Shell("ip link add docker0 type bridge; echo 1 >/proc/sys/net/ipv4/ip_forward") // as Docker does
+	m.deploys(0, storyFile(file, keys+"0\n"))
+	m.prints(read, "7 1")
+	m.Shell("ip link delete docker0")
+}
+
 func createsTemporaryFiles(m *managed) {
 	m.Shell("mkdir -p /srv/t/dir; cd /srv/t; for f in f F w L r e dir/file; do echo kept >$f; done")
 	m.Write("/etc/tmpfiles.d/a.conf", "d /run/first 0700\nd /run/other\n")
@@ -278,6 +297,10 @@ func createsTemporaryFiles(m *managed) {
 	m.prints("stat -c '%G %a' /run/app; cat /srv/t/new", "app 750\nnew  text")
 	m.prints("cd /srv/t; cat f F w L r e dir/file | uniq -c | xargs", "7 kept")
 	m.Shell("test ! -e /run/first && test ! -e /run/other")
+
+	m.Shell("chmod 700 /run/app")
+	m.deploys(0, storyFile("/etc/tmpfiles.d/b.conf", lines+"d /run/app2 0711\n")+"- {type: group, name: app}\n")
+	m.prints("stat -c %a /run/app /run/app2 | xargs", "700 711")
 }
 
 func reportsOldDefinitions(m *managed) {
