@@ -17,7 +17,9 @@ func (c *Controller) checkCheckout(plan *jointPlan, allowRollback bool) error {
 	var losses []rollback.Loss
 	hosts := map[string][]string{}
 	for _, h := range c.changing(plan) {
-		for _, loss := range c.checkout.Losses(h.declared, h.planned.Ledger.Sources, rollback.ChangedBy(h.planned.Plan.Items, h.planned.Changes)) {
+		known, items := h.planned.Ledger, h.planned.Plan.Items
+		changed := c.checkout.Losses(h.declared, known.Sources, rollback.ChangedBy(items, h.planned.Changes))
+		for _, loss := range append(changed, c.checkout.UnchangedLosses(h.Name, known, items)...) {
 			key := fmt.Sprint(loss)
 			if hosts[key] == nil {
 				losses = append(losses, loss)

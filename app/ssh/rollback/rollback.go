@@ -68,6 +68,32 @@ func (c *Checkout) Losses(plan *catalog.HostPlan, sources map[string]ledger.Sour
 	return losses
 }
 
+// UnchangedLosses judges what a plan prunes although no run has changed it, such as an SSH key that
+// the host had before it was declared. The host's last apply stands in for that run.
+func (c *Checkout) UnchangedLosses(host string, known ledger.Answer, items []drift.Item) []Loss {
+	var losses []Loss
+	for _, it := range items {
+		_, hasSource := known.Sources[it.Pruned]
+		if it.Pruned == "" || hasSource || known.LastApply == nil {
+			continue
+		}
+
+		const inAnyForm = "declared"
+		in := func(commit string) catalog.Version {
+			version := c.version(commit, host, it.Pruned)
+			if version.ID != "" && version.ID != ledger.Undeclared {
+				version.ID = inAnyForm
+			}
+			return version
+		}
+		missing, _ := c.history().Lacks(*known.LastApply, inAnyForm, in) // a doubt must not delay a revocation
+		if missing != "" {
+			losses = append(losses, Loss{Resource: it.Pruned, Missing: missing})
+		}
+	}
+	return losses
+}
+
 // Includes reports whether the checkout is known to descend from the commit of a run, which may be nil.
 func (c *Checkout) Includes(run *catalog.Ancestry) bool {
 	if run == nil {

@@ -31,7 +31,7 @@ func (s *Session) SetPlan(ctx context.Context, e *engine.Engine, report *drift.R
 	if err == nil && s.Request.Ledger.Review {
 		reply.Ledger.Sources, err = ledger.Journal(s.Request.StateDir).Sources()
 	}
-	if err == nil && len(reply.Ledger.Sources) > 0 {
+	if err == nil && s.Request.Ledger.Review {
 		reply.Ledger.LastApply, err = ledger.Journal(s.Request.StateDir).LastApply()
 	}
 	if err != nil {

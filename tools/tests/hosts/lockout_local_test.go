@@ -15,7 +15,10 @@ const (
 
 // bootWithRootOnly starts a host whose only login is root's, with the keys of op and dave.
 func bootWithRootOnly(t *testing.T) *managed {
-	m := bootSSH(t, "t", lockoutRecipe(), nil)
+	return withRootOnly(bootSSH(t, "t", lockoutRecipe(), nil))
+}
+
+func withRootOnly(m *managed) *managed {
 	m.Shell(`sed -i /^AuthorizedKeysFile/d /etc/ssh/sshd_config.d/test.conf; userdel pw; rm /etc/sudoers.d/test
 		usermod -p '*' root; ssh-keygen -q -t ed25519 -N '' -C dave -f /srv/dave
 		install -d -m 700 /root/.ssh; cat /etc/ssh/keys /srv/dave.pub >/root/.ssh/authorized_keys
@@ -150,6 +153,36 @@ func TestADeletedKeyThatWasAdoptedEnds(t *testing.T) {
 	deleteKey("op")
 	m.saysAll(m.operator(2, inCatalog+applyBySSH), "may lock out the last administrator")
 	m.operator(0, "ssh root@t true")
+}
+
+func TestAnOldCheckoutRevokesNoKey(t *testing.T) {
+	realhost.OneRelease(t)
+	t.Parallel()
+	recipe := realhost.WithArchive()
+	recipe.Installed = []string{"git"}
+	m := withRootOnly(bootSSH(t, "t", recipe, nil))
+	const (
+		asAnn  = "cd ~/ann && "
+		asBob  = "cd ~/bob && "
+		commit = "git add -A && git -c user.name=op -c user.email=op@example.org commit -qm edit && "
+		role   = "host-roles/keys.yaml"
+	)
+	m.operator(0, "mkdir -p ~/ann/hosts ~/ann/host-roles; "+asAnn+`git init -q -b main
+		echo 'prune: true' >catalog.yaml
+		printf 'name: t\nssh: root@t\nroles: [keys]\n' >hosts/t.yaml
+		printf 'role: keys\nversion: 1\nresources:\n- {type: directory, path: /srv}\n' >`+role+`
+		`+commit+"git clone -q . ../bob")
+
+	key := m.Shell("grep dave /root/.ssh/authorized_keys")
+	declaration := fmt.Sprintf("- {type: ssh_key, user: root, name: dave, key: %q}", key)
+	m.operator(0, asAnn+"echo '"+declaration+"' >>"+role+" && "+commit+applyBySSH)
+	m.saysAll(m.operator(3, asBob+applyBySSH), "this checkout lacks commit", "ssh_key:root#dave")
+	m.wantDaveAs("root", "open")
+
+	m.operator(0, asBob+"git pull -q && sed -i /dave/d "+role)
+	m.operator(0, asAnn+"echo '- {type: directory, path: /srv/ann}' >>"+role+" && "+commit+applyBySSH)
+	m.operator(0, asBob+commit+applyBySSH+" --only ssh_key")
+	m.wantDaveAs("root", "refused")
 }
 
 func TestADeletedGrantThatTheRoleHadBeforeIsAProblem(t *testing.T) {
