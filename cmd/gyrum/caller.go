@@ -36,6 +36,8 @@ type caller interface {
 	exitForProblems(count int) error
 	// mayPrune reports whether the setting prune counts.
 	mayPrune(p *program) bool
+	// failsOnProblems returns the setting fail_on_problems of a host's catalog.
+	failsOnProblems(p *program, host string) bool
 	// commandInput returns the input for the command of a rehearsal.
 	commandInput(stdin *os.File) ([]byte, error)
 	// adoptionRules returns the request that restricts the names and secrets of new roles, or nil.
@@ -116,6 +118,18 @@ func (localCaller) exitForProblems(count int) error { return exit.ForProblems(co
 // mayPrune is false for a member of a hub, even one with a catalog of its own. Its commands must plan what its agent shows the approvers.
 func (localCaller) mayPrune(p *program) bool { return !p.state().IsMember() }
 
+// failsOnProblems returns the default if the catalog cannot be read.
+func (localCaller) failsOnProblems(p *program, host string) bool {
+	c, err := catalog.Open(p.flags.catalog)
+	if err != nil {
+		return true
+	}
+	defer c.Close()
+
+	contact, _ := c.Contact(host)
+	return contact == nil || contact.FailOnProblems
+}
+
 // commandInput returns standard input if it is redirected from a file. A pipe or a terminal might never end.
 func (localCaller) commandInput(stdin *os.File) ([]byte, error) {
 	if info, err := stdin.Stat(); err != nil || !info.Mode().IsRegular() {
@@ -136,6 +150,7 @@ func (c sshCaller) commit() string                        { return c.Request.Com
 func (c sshCaller) adoptCommand(...string) string         { return "gyrum ssh adopt " + c.Request.Host }
 func (c sshCaller) commandInput(*os.File) ([]byte, error) { return c.Request.Input, nil }
 func (sshCaller) mayPrune(*program) bool                  { return true }
+func (c sshCaller) failsOnProblems(*program, string) bool { return c.Request.FailOnProblems }
 
 // exitForProblems leaves them to the controller, whose decisions must not depend on a problem.
 func (sshCaller) exitForProblems(int) error { return nil }

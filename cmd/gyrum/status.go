@@ -38,7 +38,7 @@ Running gyrum without a command prints the same as gyrum status.
 Exit codes: those of the last check, 2 if an undo, a cleanup or a killed run followed it, or 1 if the
 check that check_schedule asks for has failed, is overdue or could not deliver an alert. The
 findings of its doctor also cause 1, and so does a failed job on a host without drift, unless
-catalog.yaml has check_schedule and fail_on_problems: false.`,
+catalog.yaml has fail_on_problems: false.`,
 		Example: `  gyrum status
   gyrum status --fetch -o json`,
 		Args: noArgs,
@@ -106,8 +106,7 @@ func (p *program) showStatus(cmd *cobra.Command, known *status.Status, metrics b
 		return exit.With(drift.ExitError, nil)
 	}
 	// Drift keeps its code, because it also fails a job that applies the catalog.
-	failsOnProblems := s.Schedule == nil || s.Schedule.FailOnProblems
-	if len(s.FailedJobs) > 0 && s.ExitCode() == drift.ExitOK && failsOnProblems {
+	if len(s.FailedJobs) > 0 && s.ExitCode() == drift.ExitOK && p.caller.failsOnProblems(p, known.Host) {
 		return exit.With(drift.ExitError, nil)
 	}
 	return exit.For(s.Status)

@@ -38,7 +38,7 @@ func (c *Controller) atConsole(use func()) {
 // request returns the request for a local command with the user's common flags.
 func (c *Controller) request(h *host, args ...string) remote.Request {
 	r := remote.Request{Kind: remote.Command, Host: h.Name, Args: args, JSON: c.JSON, Quiet: c.Quiet, Verbose: c.Verbose, NoCache: c.NoCache,
-		Flags: c.Flags, Detail: c.Detail, Env: map[string]string{}}
+		Flags: c.Flags, Detail: c.Detail, Env: map[string]string{}, FailOnProblems: h.failOnProblems}
 	for _, name := range []string{"LANG", "LC_ALL", "LC_CTYPE"} {
 		r.Env[name] = c.Getenv(name)
 	}

@@ -296,7 +296,7 @@ func (c *Controller) attachFiles(h *host, r *remote.Request) (err error) {
 	}
 	c.reading.Lock()
 	defer c.reading.Unlock()
-	r.Schedule, r.FailOnProblems = h.schedule, h.failOnProblems
+	r.Schedule = h.schedule
 	r.AlertPrograms.Notify, r.AlertPrograms.Heartbeat = h.declared.AlertPrograms()
 	r.Types = h.checkedTypes()
 	r.Sources = map[string]*drift.Content{}

@@ -124,8 +124,9 @@ type Request struct {
 
 	// Schedule is how often the host should check itself. It is empty in a request without a catalog.
 	Schedule schedule.Interval
-	// AlertPrograms and FailOnProblems are the catalog's other settings for that check.
-	AlertPrograms  schedule.Programs
+	// AlertPrograms are the catalog's programs for that check.
+	AlertPrograms schedule.Programs
+	// FailOnProblems is the catalog's field of that name. A command without a catalog has it too.
 	FailOnProblems bool
 	// Types are those that a check of the catalog needs.
 	Types []string

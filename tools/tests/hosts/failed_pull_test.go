@@ -61,6 +61,10 @@ func TestStatusShowsAFailedPull(t *testing.T) {
 	m.Write("/etc/gyrum/hooks.d/keep", "#!/bin/sh\ncat >/run/got\n")
 	m.mentionsAll(m.Shell("chmod +x /etc/gyrum/hooks.d/keep; /p/report; cat /run/got"), failed)
 
+	m.Write("/etc/gyrum/catalog/catalog.yaml", "fail_on_problems: false\n")
+	m.exits(0, m.Try("gyrum status"), failed)
+	m.Shell("rm /etc/gyrum/catalog/catalog.yaml")
+
 	// Neither a check nor an apply counts the failure, and they do not end it.
 	m.Shell("gyrum check --save; rm /etc/systemd/system/follow-catalog.timer; gyrum apply --auto-confirm")
 	showsFailure()
@@ -99,6 +103,9 @@ func TestStatusOverSSHShowsAFailedJob(t *testing.T) {
 	m.exits(1, m.Try("systemctl start job.service"))
 	controller.operator(1, "gyrum ssh status", "job.service has failed", "journalctl -u job.service (on t)")
 	controller.operator(1, "gyrum ssh status -o json", "failed_jobs")
+
+	controller.put("catalog.yaml", "fail_on_problems: false\n")
+	controller.operator(0, "gyrum ssh status", "job.service has failed")
 
 	controller.put("catalog.yaml", "check_schedule: weekly\nfail_on_problems: false\n")
 	controller.operator(0, "gyrum ssh apply --auto-confirm")
