@@ -75,7 +75,9 @@ func (s *Survey) missedPattern(ctx context.Context, res *drift.Resource, file st
 		}
 		missed := service.config.Missed(file)
 		if len(missed) > 0 && service.Covers(file) && maySkip(service.Service, file) && !s.mayReferTo(service, file) {
-			text = fmt.Sprintf("%s does not read this file, because it includes only %s from this directory; rename the file", service.Name, strings.Join(missed, " and "))
+			text = fmt.Sprintf("%s does not read this file, because it includes only %s from this directory; "+
+				"rename the file, or delete its resource if it is an old copy",
+				service.Name, strings.Join(missed, " and "))
 		}
 	}
 	if text == "" || len(s.commandLines()[file]) > 0 || s.isNamedByOthers(res, file) {

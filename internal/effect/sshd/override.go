@@ -33,7 +33,7 @@ func (srv *Server) Override(ctx context.Context, res *drift.Resource) drift.Reas
 	switch {
 	case s.err != nil && (read || standard):
 		return reason(drift.Uncertain, "cannot tell whether sshd uses these values: %v", s.err)
-	case !read && standard && s.Skips(p):
+	case !read && standard && s.Skips(p) && !declares.IsSetAside(p):
 		return unread(p, s.Files[0])
 	case !read:
 		return drift.Reason{}

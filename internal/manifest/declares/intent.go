@@ -10,7 +10,7 @@ import (
 	"gyrum.ai/internal/util/lazy"
 )
 
-var setAside = lazy.Regexp(`^(\.|README)|~$`,
+var setAside = lazy.Regexp(`^(\.|README)|~$`, `\.conf[._-](disabled?|bak|bkp|backup|old|orig)\d*$`,
 	`\.(disabled?|off|bak|old|orig|save|dist|example|sample|template|(dpkg|ucf)-\w+|[\d-]{6,})$`)
 
 // IsSetAside reports whether a file's name shows that it is for people, a copy, or switched off.
