@@ -69,9 +69,15 @@ func (f Firewall) Warnings(ctx context.Context, res *drift.Resource, observed []
 	}
 	tables := f.tablesOf(res)
 	ports := closedPorts(state.Containers, tables)
-	if len(ports) > 0 && !slices.ContainsFunc(tables, nftables.FiltersForwarding) && !f.filtersForwarding(ctx) {
-		found = append(found, drift.Reason{Code: "firewall-gap", Text: "ports that Docker publishes bypass the input chain: " +
-			strings.Join(livestate.Abridged(ports), ", ") + "; publish them on 127.0.0.1, filter them in a forward chain, or accept them if they are public"})
+	willFilter := slices.ContainsFunc(tables, nftables.FiltersForwarding)
+	if len(ports) > 0 && (!willFilter || action != nil) && !f.filtersForwarding(ctx) {
+		text := "ports that Docker publishes bypass the input chain: " + strings.Join(livestate.Abridged(ports), ", ") +
+			"; publish them on 127.0.0.1, filter them in a forward chain, or accept them if they are public"
+		if willFilter {
+			text = "the new forward chain may close ports that Docker publishes: " + strings.Join(ports, ", ") +
+				"; list those that must stay open"
+		}
+		found = append(found, drift.Reason{Code: "firewall-gap", Text: text})
 	}
 	if len(ports) > 0 {
 		found = append(found, f.skippedBridges(ctx, state.Containers, tables)...)

@@ -104,6 +104,26 @@ func TestAPublishedPortThatBypassesATable(t *testing.T) {
 	}
 }
 
+func TestThePlanOfAFirstForwardChainNamesThePortsThatItCloses(t *testing.T) {
+	const rules = "chain input {\ntype filter hook input priority 0; policy drop\n}\n" +
+		"chain forward {\ntype filter hook forward priority 0; policy drop\n}\n"
+	port := docker.Port{Host: netip.MustParseAddrPort("0.0.0.0:8080"), Container: 80, Protocol: "tcp"}
+	daemon := dockertest.Start(t, webWith(func(c *docker.Container) { c.Ports = []docker.Port{port} })...)
+	table := resource(t, "nftables_table", "inet#f", map[string]any{"family": "inet", "name": "f", "rules": rules})
+	f := Firewall{Docker: daemon.Reader, Lister: kernel{}, Resources: []drift.Resource{table}, Files: files(nil)}
+	write := &drift.Decision{Verb: drift.Write}
+
+	got := f.Warnings(t.Context(), &table, nil, write)
+	if len(got) != 1 || !strings.Contains(got[0].Text, "may close ports that Docker publishes: 8080/tcp") {
+		t.Errorf("the first plan has %+v", got)
+	}
+
+	f.Lister = kernel{nftables.QueryTables: "table inet f\n", "table inet f": "table inet f {\n" + rules + "}"}
+	if got = f.Warnings(t.Context(), &table, nil, write); len(got) > 0 {
+		t.Errorf("a later plan has %+v", got)
+	}
+}
+
 func TestAPlanThatFlushesDockersRules(t *testing.T) {
 	const flushing, careful = "flush ruleset\ntable inet f {\n}\n", "# not flush ruleset\nflush table inet f\n"
 	unit := resource(t, "systemd_unit", "nftables.service", map[string]any{"name": "nftables.service"})
