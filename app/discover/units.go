@@ -222,7 +222,7 @@ func (m *Machine) masked(u *unit) bool {
 // resource declares the run state of a unit, or returns false if there is nothing to say about it.
 func (m *Machine) unitResource(u *unit) (Resource, bool) {
 	r := NewResource("systemd_unit", "name", u.name)
-	starts := u.enabled == "enabled" || u.enabled == "enabled-runtime"
+	isEnabled := u.enabled == "enabled" || u.enabled == "enabled-runtime" && !u.instance
 	switch {
 	case u.enabled == "masked":
 		if r.Set("masked", true); !u.runs() { // on a new host it may run, and a timer fails if it is masked then
@@ -233,12 +233,12 @@ func (m *Machine) unitResource(u *unit) (Resource, bool) {
 		r.Set("state", "stopped")
 		r.Set("enabled", false)
 		return r, true
-	case !u.runs() && !starts:
+	case !u.runs() && !isEnabled:
 		return r, false
 	case u.runs() && !u.waitsForBoot:
 		r.Set("state", "started")
 	}
-	if starts && !u.instance || u.enabled == "enabled" {
+	if isEnabled {
 		r.Set("enabled", true)
 	}
 	if u.local() {

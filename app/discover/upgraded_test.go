@@ -188,6 +188,15 @@ func TestASharedLibraryDoesNotMoveAModuleBeforeItsServer(t *testing.T) {
 		"  - {type: package, name: nginx}\n  - {type: package, name: alpha}\n")
 }
 
+func TestAStoppedInstanceThatAGeneratorEnablesIsNotDeclared(t *testing.T) {
+	m := readMachine(t, machine(t, map[string]string{"/var/lib/dpkg/status": installedStanza("systemd")}))
+	cluster := &unit{name: "postgresql@15-main.service", instance: true, enabled: "enabled-runtime"}
+
+	if r, isDeclared := m.unitResource(cluster); isDeclared {
+		t.Errorf("it is declared as %+v", r)
+	}
+}
+
 func TestTheUnitsOfSystemdAreNotAdoptedWhenItWasInstalledLater(t *testing.T) {
 	h := machine(t, map[string]string{
 		"/var/lib/dpkg/status":            installedStanza("systemd"),
