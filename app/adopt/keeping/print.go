@@ -118,7 +118,8 @@ func (r *Run) printIgnoreRules(refused []manualedit.Refusal, scope *ruleScope) {
 
 func (r *Run) printWritten(outcome *result) {
 	for _, ref := range outcome.Secrets {
-		fmt.Fprintf(r.Out, "stored the new secret %s; the earlier one stays\n", text.Clean(ref))
+		fmt.Fprintf(r.Out, "stored the new secret %s; the earlier one stays, but editing it does not change "+
+			"this resource\n", text.Clean(ref))
 	}
 	for _, file := range outcome.Files {
 		fmt.Fprintln(r.Out, "wrote", text.Clean(file.Name))

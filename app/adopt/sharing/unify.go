@@ -2,7 +2,6 @@ package sharing
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"path"
 	"slices"
@@ -102,7 +101,7 @@ func (u *unifier) rewrite(hasRole func(name string) bool) error {
 			requires.Items = slices.DeleteFunc(requires.Items, func(n *document.Node) bool { return !hasRole(n.Text) })
 		}
 		for i, item := range root.List("resources") {
-			err = errors.Join(err, u.resource(item, i))
+			err = cmp.Or(err, u.resource(item, i))
 		}
 		return err
 	})

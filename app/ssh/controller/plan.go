@@ -146,7 +146,8 @@ func (h *host) row() (view.Host, []view.Change) {
 		}
 	}
 	if name := h.unreadSecret(changes); name != "" {
-		row.Note += "\nyou cannot decrypt " + name + "; if the host cannot either, name your key with --identity"
+		row.Note += "\nyou cannot decrypt " + name + "; if the host cannot either, name your key with --identity, " +
+			"or have a colleague add it to the file recipients and run gyrum secret rekey"
 	}
 	for _, i := range r.Plan.Interrupted[:min(len(r.Plan.Interrupted), 10)] {
 		row.Note += fmt.Sprintf("\nan earlier %s was interrupted at: %s %s", cmp.Or(r.Ledger.Interrupted[i.RunID], "apply"), i.Verb, i.Resource)
