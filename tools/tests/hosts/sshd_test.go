@@ -55,6 +55,16 @@ func TestSSHDKeywordsWhoseFirstValueDoesNotWin(t *testing.T) {
 			m.Shell("rm " + dir + file)
 		}
 	}
+
+	// The advice to rename a file would put the settings of an old copy into force.
+	for name, isProblem := range map[string]bool{"60-own": true, "60.conf.disabled": false, "60.conf_old": false} {
+		m.Write(dir+name, "MaxAuthTries 9\n")
+		m.resources("- {type: file, path: " + dir + name + ", content: \"MaxAuthTries 9\\n\"}\n")
+		m.prints("/usr/sbin/sshd -T | grep ^maxauthtries", "maxauthtries 6")
+		if o := m.check(); (o.code == 2) != isProblem {
+			t.Errorf("%s: %s", name, o)
+		}
+	}
 }
 
 func TestKeysAreWhereSSHDReadsThem(t *testing.T) {
