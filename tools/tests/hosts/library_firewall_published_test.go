@@ -69,7 +69,9 @@ func TestLibraryFirewallClosesDockersPorts(t *testing.T) {
 	listed := "http: {port: 80}, all: {port: 8080}, other: {port: 8082, from: [198.51.100.0/24]}, " +
 		"udp: {port: 9200, protocol: udp}, client: {port: 8081, from: [" + p.client.Address() + "]}"
 	p.opens(listed)
-	p.convergeWithoutWarnings()
+	p.exits(2, p.Try("gyrum check --catalog /c --host t"), "may close ports that Docker publishes", "8082/tcp of web")
+	p.converge()
+	p.warns(nil)
 	p.admits(ports, "2200 2201 2202 8080 8081")
 	p.Shell("docker exec web sh -c 'busybox nc -w 5 " + p.client.Address() + " 7000 -e true'")
 	p.Shell("curl -sS -o /dev/null 127.0.0.1:9203; curl -sS -o /dev/null " + p.Address() + ":9200")
