@@ -80,7 +80,12 @@ func changedPaths(before, after string) (paths []string) {
 
 // changedKeys returns the arguments of the loader of sysctl.d for an edit of a path.
 func (s *Survey) changedKeys(p, loaded, after string) []string {
-	present, next := sysctl.Keys(string(diskFiles{s.host}.Read(p))), sysctl.Keys(after)
+	text := string(diskFiles{s.host}.Read(p))
+	if s.undoing { // a load that has failed may still have set some keys
+		loaded = text
+	}
+
+	present, next := sysctl.Keys(text), sysctl.Keys(after)
 	keys := sysctl.ChangedKeys(loaded, after)
 	for i, key := range keys {
 		switch {

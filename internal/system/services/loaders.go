@@ -18,8 +18,9 @@ for key; do
 			test "$(cat "$file")" = 1 && ls /sys/class/net/*/bridge >/dev/null 2>&1 && continue
 		esac
 		case $key in
-		+*) value=$(cat "$file" 2>/dev/null) && mkdir -p "$kept/${name%/*}" && printf '%s\n' "$value" >"$kept/$name" ;;
-		-*) test ! -f "$kept/$name" || cat "$kept/$name" >"$file" ;;
+		+*) test ! -f "$kept/$name" && value=$(cat "$file" 2>/dev/null) && mkdir -p "$kept/${name%/*}" &&
+			printf '%s\n' "$value" >"$kept/$name" ;;
+		-*) test -f "$kept/$name" && cat "$kept/$name" >"$file" && rm "$kept/$name" ;;
 		esac
 		prefixes="$prefixes --prefix=$name"
 	done

@@ -279,6 +279,12 @@ func restoresKernelValues(m *managed) {
 	m.says(0, sshUndo)
 	m.prints(read, "15 0")
 
+	// A refused value makes the apply load the file twice.
+	m.deploys(2, storyFile(file, keys+"many\n"), "the kernel has refused a value")
+	m.prints(read, "7 0")
+	m.says(0, sshUndo)
+	m.prints(read, "15 0")
+
 	m.Shell("ip link add docker0 type bridge; echo 1 >/proc/sys/net/ipv4/ip_forward") // as Docker does
 	m.deploys(0, storyFile(file, keys+"0\n"))
 	m.prints(read, "7 1")
