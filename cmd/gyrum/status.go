@@ -106,8 +106,16 @@ func (p *program) showStatus(cmd *cobra.Command, known *status.Status, metrics b
 		return exit.With(drift.ExitError, nil)
 	}
 	// Drift keeps its code, because it also fails a job that applies the catalog.
-	if len(s.FailedJobs) > 0 && s.ExitCode() == drift.ExitOK && p.caller.failsOnProblems(p, known.Host) {
+	if len(s.FailedJobs) > 0 && s.ExitCode() == drift.ExitOK && p.failsOnProblems(s) {
 		return exit.With(drift.ExitError, nil)
 	}
 	return exit.For(s.Status)
+}
+
+// failsOnProblems prefers the setting of a schedule, because such a host may have no catalog of its own.
+func (p *program) failsOnProblems(s text.Status) bool {
+	if s.Schedule != nil {
+		return s.Schedule.FailOnProblems
+	}
+	return p.caller.failsOnProblems(p, s.Host)
 }
