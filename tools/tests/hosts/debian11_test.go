@@ -90,6 +90,8 @@ func TestDebian11HasTheEverydayTypes(t *testing.T) {
 	m.prints("systemctl --version | head -c 11", "systemd 247")
 	t.Run("rehearsal", func(t *testing.T) { rehearseOnDebian11(t, m.in(t)) })
 	t.Run("types", func(t *testing.T) { applyEverydayTypes(t, m.in(t)) })
+
+	m.Shell(forget) // the next catalogs lack the accounts of this one, which would be problems
 	t.Run("tests of files", func(t *testing.T) { inspectOnDebian11(t, m.in(t)) })
 	t.Run("ufw", func(t *testing.T) {
 		m := m.in(t)
@@ -142,8 +144,11 @@ func inspectOnDebian11(t *testing.T, m *managed) {
 	expectReport(t, "a table that cron ignores", m.apply(), 1, "would reject", "others may write")
 	m.resources(declaredFile("/etc/cron.d/a", "0 3 * * * late true\n", "") + declaredFile("/etc/cron.d/b", "0 3 * * * root true\n", "") + "- {type: user, name: late}")
 	expectReport(t, "tables that cron reads", m.apply(), 0)
-	m.resources(declaredFile("/etc/cron.d/a", "0 4 * * * late true\n", "") + declaredFile("/etc/cron.d/b", "0 4 * * * root true\n", ""))
+	m.resources(declaredFile("/etc/cron.d/a", "0 4 * * * late true\n", "") + declaredFile("/etc/cron.d/b", "0 4 * * * root true\n", "") +
+		"- {type: user, name: late}")
 	expectReport(t, "two changed tables", m.apply(), 0, "invalid option", "/etc/cron.d/a, /etc/cron.d/b")
+
+	m.Shell(forget) // the next catalog lacks the user
 	m.appliesWithWarning(declaredFile("/etc/systemd/system.conf.d/t.conf", "[Manager]\nDefaultTaskMax=5000\n", ""), "DefaultTaskMax")
 	m.Shell("rm /etc/systemd/system.conf.d/t.conf")
 }
