@@ -110,4 +110,5 @@ func TestStatusOverSSHShowsAFailedJob(t *testing.T) {
 	controller.put("catalog.yaml", "check_schedule: weekly\nfail_on_problems: false\n")
 	controller.operator(0, "gyrum ssh apply --auto-confirm")
 	controller.operator(0, "gyrum ssh status", "job.service has failed")
+	m.exits(0, m.Try("gyrum status"), "job.service has failed") // the host has no catalog, only the schedule
 }
