@@ -15,7 +15,7 @@ const (
 	shareBudget = 9 * time.Minute
 )
 
-// allBudget is for make test-all, which should take about an hour on 2 cores.
+// allBudget is for make test-all, which should take about 90 minutes on 2 cores.
 const allBudget = 153 * time.Minute
 
 // budget applies the budgets to the figures of all jobs that a landing can run.
