@@ -14,15 +14,17 @@ func fragments(name string) []string {
 	if at < 0 {
 		return []string{name}
 	}
-	return []string{name, name[:at+1] + name[strings.LastIndexByte(name, '.'):]}
+
+	_, kind, _ := strings.CutLast(name, ".")
+	return []string{name, name[:at+1] + "." + kind}
 }
 
 // serviceOf returns the service that a timer, socket or path unit starts if its file names no other one, and "" for other units.
 func serviceOf(name string) string {
-	dot := strings.LastIndexByte(name, '.')
-	switch name[dot:] {
-	case ".timer", ".socket", ".path":
-		return name[:dot] + ".service"
+	stem, kind, _ := strings.CutLast(name, ".")
+	switch kind {
+	case "timer", "socket", "path":
+		return stem + ".service"
 	}
 	return ""
 }
