@@ -159,6 +159,8 @@ var varying = []struct {
 	{regexp.MustCompile(`(✓ web-\d) +0.25 s`), "$1    1.5 s"},
 	{scriptsOwnLine, ""},
 	{regexp.MustCompile(`(?m)^gyrum: (web|db)-\d: (connecting|running|reading|checking|start|write)\b.*\n`), ""}, // a step that was slow
+	// A service that exits at once can end before or after gyrum begins to watch it.
+	{regexp.MustCompile(`(?s)gyrum: web-\d: watching that worker\.service stays up .*?Type=notify\n`), ""},
 	{regexp.MustCompile(`\d{4}-\d\d-\d\d \d\d:\d\d`), "2026-01-01 12:00"},
 }
 
